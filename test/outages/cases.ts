@@ -33,11 +33,13 @@ const PROBES = {
 
 /**
  * The members in `affected` cannot write. Their `probes` must match, and all others be ready. If
- * given, `refusal` is what their writes get, and `reads` the status of their reads.
+ * given, `refusal` is what their writes get, and `reads` the status of their reads. The services in
+ * `struck` get a process of their own.
  */
 const processCase = (fault, role, member) => ({
   name: `${fault}-${role}-${member}`,
   begin: (net) => FAULTS[fault](net, member, role),
+  struck: [`${role} ${member}`],
   needsNamespace: fault === 'cut',
   serving: role === 'node' ? [] : [member],
   affected: [member],
@@ -53,6 +55,7 @@ const diskCase = (role) => ({
     if (role !== 'node') disk.fill()
     return () => (disk.free(), leaveFree(disk.path, DISK_MIB))
   },
+  struck: [`${role} 1`],
   needsNamespace: true,
   serving: [],
   affected: [1],
@@ -64,14 +67,8 @@ const diskCase = (role) => ({
   reads: 200,
 })
 
-const networkCase = (fault) => ({
-  name: `network-${fault}`,
-  async begin(net) {
-    const cures = await Promise.all([3, 4].map((member) => FAULTS[fault](net, member, 'node')))
-    return () => Promise.all(cures.map((cure) => cure()))
-  },
-  serving: [],
-  affected: MEMBERS,
+/** What holds at every hospital while two nodes are away. */
+export const NETWORK_DOWN = {
   probes: {
     node: /^0 |\[-\]leader/,
     custodian: /\[-\]node/,
@@ -79,6 +76,18 @@ const networkCase = (fault) => ({
   },
   refusal: /the network is down/,
   reads: 503,
+}
+
+const networkCase = (fault) => ({
+  name: `network-${fault}`,
+  async begin(net) {
+    const cures = await Promise.all([3, 4].map((member) => FAULTS[fault](net, member, 'node')))
+    return () => Promise.all(cures.map((cure) => cure()))
+  },
+  struck: ['node 3', 'node 4'],
+  serving: [],
+  affected: MEMBERS,
+  ...NETWORK_DOWN,
 })
 
 export const CASES = [

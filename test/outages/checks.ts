@@ -4,7 +4,7 @@ import { eventually } from '../helpers/dev.ts'
 import { MEMBERS, ROLES } from '../helpers/networks/production.ts'
 import { HOSPITAL, PATIENCE_MS } from '../hospital/engine.ts'
 
-export function checkProbes(net, { affected = [], probes } = {}) {
+export function checkProbes(net, { affected = [], probes } = {}, members = MEMBERS) {
   const check = (member, role) => {
     const expected = (affected.includes(member) && probes[role]) || /^200 /
     const ask = async () => ({ member, role, ...(await net.probe(member, role, 7_000)) })
@@ -12,15 +12,32 @@ export function checkProbes(net, { affected = [], probes } = {}) {
   }
   const rolesOf = (member) => ROLES.filter((role) => net.child(member, role))
   return Promise.all(
-    MEMBERS.flatMap((member) => rolesOf(member).map((role) => check(member, role))),
+    members.flatMap((member) => rolesOf(member).map((role) => check(member, role))),
   )
 }
 
-export async function checkRefusal({ net, member }, refusal, ...request) {
+async function checkRefusal({ net, member }, refusal, ...request) {
   const { status, text, headers } = await net.fhir(member, ...request)
   assert.match(text, refusal)
   assert.equal(status, 503)
   assert.ok(headers.has('retry-after'))
+}
+
+/** Checks what a hospital that cannot write answers. Its message is repeated until `writing` resolves. */
+export async function checkRefusals(ward, { refusal, reads }) {
+  let last = ''
+  const writing = ward.write((text) => (last = text))
+  if (refusal === undefined) return { writing }
+  await eventually(
+    async () => last,
+    (text) => refusal.test(text),
+  )
+  await checkRefusal(ward, refusal, 'POST', 'Patient', { resourceType: 'Patient' })
+  if (reads === 503) {
+    await assert.rejects(ward.net.signInAgain(ward.member), refusal)
+    await checkRefusal(ward, refusal, 'GET', 'Patient?identifier=1')
+  } else assert.ok((await ward.read()).length > 0)
+  return { writing }
 }
 
 /** Waits until every voter has its shares and copies. Only then can the next node be spared. */

@@ -14,16 +14,15 @@ const { names, messages, lives } = bySize({
   usual: {
     names: [
       'kill-node-1',
-      'freeze-node-2',
-      'cut-custodian-2',
+      'freeze-node-1',
+      'cut-custodian-1',
       'disk-custodian',
-      'network-kill',
       'queue-kill-applied-gateway',
       'queue-kill-stored-node',
       'pair-freeze-destroy-writes',
     ],
-    messages: 4,
-    lives: ['life-leave-before', 'life-without-backup', 'lifeline-cut'],
+    messages: 2,
+    lives: ['life-of-three-faults'],
   },
   full: {
     names: ALL.map(({ name }) => name),

@@ -8,7 +8,8 @@ import { remoteState } from '../../datasets/remote-state.ts'
 import { eventually } from '../helpers/dev.ts'
 import { MEMBERS, ROLES } from '../helpers/networks/production.ts'
 import { PATIENCE_MS, persist } from '../hospital/engine.ts'
-import { checkProbes, checkRefusal, untilAllHold } from './checks.ts'
+import { NETWORK_DOWN } from './cases.ts'
+import { checkProbes, checkRefusals, untilAllHold } from './checks.ts'
 import { ABSENCES } from './pairs.ts'
 import { Ward } from './ward.ts'
 
@@ -72,14 +73,15 @@ export async function playPair(scene, pair, tell) {
   queue.resume()
   tell(`hospital ${victim} is ${loss === 'kill' ? 'killed' : 'destroyed'}`)
 
+  let delayed
   if (absence !== 'slow' && newcomer === undefined) {
-    const isDown = ({ text }) => text.includes('the network is down')
-    await eventually(() => net.probe(survivor.member, 'gateway'), isDown)
-    await checkRefusal(survivor, /the network is down/, 'GET', 'Patient?identifier=1')
+    const { probes } = NETWORK_DOWN
+    await checkProbes(net, { affected: [survivor.member], probes }, [survivor.member])
+    delayed = await checkRefusals(survivor, NETWORK_DOWN)
     tell('the network is down')
   }
   await cure()
-  await survivor.write()
+  await (delayed?.writing ?? survivor.write())
   await ward.verifyAtReader()
   tell(`the node is back, and hospital ${survivor.member} has read what it missed`)
 

@@ -12,12 +12,13 @@ import { simulate } from '../hospital/model/hospital.ts'
 import { newRun } from '../hospital/run.ts'
 import { SmallDisk } from '../nemesis/disk.ts'
 import { DISK_MIB } from './cases.ts'
-import { checkProbes, checkRefusal, untilAllHold } from './checks.ts'
+import { checkProbes, checkRefusals, untilAllHold } from './checks.ts'
 import { isInside, startInGroups } from './namespace.ts'
 import { Operator } from './operator.ts'
 import { playPair } from './play-pair.ts'
 import { playQueue } from './queue/play.ts'
 import { prepareQueues, Queue } from './queue/queue.ts'
+import { sparedByOutages } from './struck.ts'
 import { Ward } from './ward.ts'
 
 const CONNECTIONS = 4
@@ -58,7 +59,7 @@ export function timed(say) {
 }
 
 async function play({ net, wards, feed, share }, outage, say) {
-  const { affected, refusal, reads } = outage
+  const { affected } = outage
   await feed.send(1)
   await Promise.all(wards.map(({ member }) => persist(() => net.signInAgain(member))))
   const cure = await outage.begin(net)
@@ -75,21 +76,8 @@ async function play({ net, wards, feed, share }, outage, say) {
   async function suffer(ward) {
     // Until a full disk is noticed, a write may still fit.
     if (outage.name.startsWith('disk')) await probed
-    let last = ''
-    delayed.push(ward.write((text) => (last = text)))
-    if (refusal === undefined) return
-    await eventually(
-      async () => last,
-      (text) => refusal.test(text),
-    )
-    tell(`hospital ${ward.member} refuses writes with the cause`)
-    await checkRefusal(ward, refusal, 'POST', 'Patient', { resourceType: 'Patient' })
-    if (reads === 503) {
-      await assert.rejects(net.signInAgain(ward.member), refusal)
-      return checkRefusal(ward, refusal, 'GET', 'Patient?identifier=1')
-    }
-    assert.ok((await ward.read()).length > 0)
-    tell(`hospital ${ward.member} has read`)
+    delayed.push((await checkRefusals(ward, outage)).writing)
+    tell(`hospital ${ward.member} answers as it should`)
   }
   await Promise.all([
     probed,
@@ -129,7 +117,8 @@ export async function runOutages(t, { outages, folder, seed, share, protocol, wi
       t.teardown(() => net.disks[role].unmount())
     }
   }
-  const net = await startProduction(t, folder, { serving, protocol, configure })
+  const isHere = sparedByOutages(outages)
+  const net = await startProduction(t, folder, { serving, protocol, configure, isHere })
   const clerk = await newClerk(net.institution(HOSPITAL))
   net.person = async () => ({ client: clerk })
   const wards = serving.map((member) => new Ward(net, member))

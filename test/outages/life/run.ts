@@ -4,6 +4,7 @@ import { startInGroups } from '../namespace.ts'
 import { Operator } from '../operator.ts'
 import { prepareQueues, Queue } from '../queue/queue.ts'
 import { timed } from '../run.ts'
+import { sparedByLife } from '../struck.ts'
 import { Change } from './change.ts'
 import { playCut } from './cut.ts'
 import { Feeds } from './feeds.ts'
@@ -24,7 +25,8 @@ export async function runLife(t, { life, folder, isImmediate }, say) {
     if (life.cut) startInGroups(net)
     return prepareQueues(net, new Set([...queuing, ...rebuilt]))
   }
-  const net = await startProduction(t, folder, { members: life.founders, configure })
+  const isHere = sparedByLife(life)
+  const net = await startProduction(t, folder, { members: life.founders, configure, isHere })
   const operator = new Operator(net)
   t.teardown(operator.stop)
   const feeds = new Feeds(net)

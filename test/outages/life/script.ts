@@ -76,6 +76,20 @@ export const SHORT_LIVES = [
     steps: [{ kind: 'replace', member: 4, loss: { victim: 3, moment: 'voted', hasBackup: false } }],
   },
   { name: 'lifeline-cut', founders: 4, steps: [], cut: { member: 3, victim: 'custodian' } },
+  // A departure, a rebuilding and a cut line share one network.
+  {
+    name: 'life-of-three-faults',
+    founders: 5,
+    steps: [
+      {
+        kind: 'leave',
+        member: 5,
+        successor: 2,
+        loss: { victim: 3, moment: 'before', hasBackup: false },
+      },
+    ],
+    cut: { member: 3, victim: 'custodian' },
+  },
 ]
 
 export const describeCut = ({ member, victim }) => `cut off ${member} (its ${victim} is killed)`
