@@ -22,6 +22,7 @@ import { saveWallet } from '../../keystore/wallet-store.ts'
 import { fromHex, toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { idInChart } from '../../primitives/calls/charts/pack-labels.ts'
 import { DETAILS, startChartNetwork } from '../helpers/networks/chart-network.ts'
+import { openEnrolmentDoor } from '../helpers/networks/enrolment-door.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { skipDelay } from '../helpers/scenes/erasure.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -56,6 +57,7 @@ export async function startAuditScene(t) {
     const wallet = createWallet({ chain: chain.id })
     wallet.addRelation(member)
     writeFileSync(join(folder, `${file}.card`), cardOf(wallet, 0))
+    await openEnrolmentDoor(t, cluster.nodes[member - 1].folder)
     const card = ['--kind', kind, '--card', `${file}.card`]
     const id = fromHex(
       (await stele('identity', 'enrol', ...config(member), ...card, ...options)).trim(),

@@ -26,6 +26,7 @@ import { callOf, enrolmentOf, institution } from '../helpers/calls.ts'
 import type { Party } from '../helpers/calls.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import type { Outcome } from '../helpers/command-lines.ts'
+import { openEnrolmentDoor } from '../helpers/networks/enrolment-door.ts'
 import { startServingNodes } from '../helpers/networks/serving-nodes.ts'
 
 t.setTimeout(290_000)
@@ -84,6 +85,7 @@ t.test('asked, consented, released by three, withdrawn, forged', async (t) => {
   writeFileSync(at('pass'), 'correct horse battery staple', { mode: 0o600 })
   const wallet = ['--wallet', at('researcher.json'), '--passphrase-file', at('pass'), '--rpc', network.nodes[0]!.rpc, '--genesis', network.genesis]
   await json('wallet', 'new', ...wallet, '--member', '1', '--card', at('card'))
+  await openEnrolmentDoor(t, network.nodes[0]!.folder)
   const { account } = await json('identity', 'enrol', '--config', configs[0]!, '--kind', 'researcher', '--card', at('card'))
   await stele('wallet', 'enrolled', '--wallet', at('researcher.json'), '--passphrase-file', at('pass'), '--account', account!)
 
