@@ -8,6 +8,7 @@ import { enrol } from '../../../institution/enrolment/enrolment.ts'
 import { equalBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { ed25519KeyId } from '../../../primitives/signature.ts'
 import type { GatewayContext } from '../../core/context.ts'
+import { NO_PATIENTS } from '../../core/lifetime.ts'
 import { requireNetworkFor } from '../../core/outage-rules.ts'
 import { rethrowUnlessNotFound } from './consents.ts'
 import { requestConsentOrAuditAccess } from './oversight.ts'
@@ -19,14 +20,21 @@ export const AUDIT_ROLE = 'privacy-officer'
 
 /**
  * Returns a client for the gateway's auditor account, which it enrols if necessary. Nodes show a
- * trail only to auditor accounts. Enrolment is safe to repeat, and then sends nothing.
+ * trail only to auditor accounts. The gateway remembers the account, so that it needs the custodian
+ * only once.
  */
 function connectAsAuditor(context: GatewayContext): Promise<Client> {
   return context.locks.run('auditor', async () => {
     const keys = keysFromSeeds(context.secret('auditor sign'), context.secret('auditor seal'))
     const signKey = ed25519KeyId(keys.signer.publicKey)
     const card = { signKey, sealKey: keys.sealKeys.publicKey, tagKey: new Uint8Array(32) }
-    const { account } = await enrol(context.institution, 'auditor', card)
+    const accounts = await context.store<string>('auditor', NO_PATIENTS)
+    let id = await accounts.get(toHex(signKey))
+    if (id === undefined) {
+      id = toHex((await enrol(context.institution, 'auditor', card)).account)
+      await accounts.put(toHex(signKey), id)
+    }
+    const account = fromHex(id)
     // Enrolment adds the account to the auditors for whom readers encrypt their stated reasons. A
     // server's key must not open those, so the account is taken off that list.
     const { client, member } = context.institution
@@ -49,6 +57,8 @@ export async function readAuditEvents(
     reading.warn('suppressed', `audit trails need \`readBack\` or the role ${AUDIT_ROLE}`)
     return []
   }
+  // This may fail, and the patient's trail must then not say that it was read.
+  const auditor = await connectAsAuditor(context)
   if (!(await requestConsentOrAuditAccess(reading, subject, 'AuditEvent'))) return []
   const events: Served[] = []
   /** Adds an event to `events`, with its first entity pointing at the Patient. `timeMs` is its `_lastUpdated`. */
@@ -59,7 +69,7 @@ export async function readAuditEvents(
     events.push(fromLedger(json, { subject, id: fromHex(event.id), version: 1, timeMs }))
   }
   // The entry above names the caller. One more would only name the gateway's own account.
-  const entries = streamAudit(await connectAsAuditor(context), {
+  const entries = streamAudit(auditor, {
     subject,
     signal: context.signal,
     onWarning: ({ kind, completeFromMs }) => {

@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
+import { startCustodian } from '../../../cli/demo/start-custodian.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { keysFromSeeds } from '../../../client/account.ts'
 import { setDirective } from '../../../client/actions/all.ts'
@@ -214,6 +215,13 @@ t.test('a system that was taken out of the read-back group stays out', LONG, asy
     return json.entry.some(({ resource }) => resource.resourceType === 'AuditEvent')
   }
   t.ok(await seesTrail())
+  const { custodians } = net.network
+  await custodians[MEMBER - 1].stop()
+  try {
+    t.ok(await seesTrail(), "the gateway's auditor needs the custodian only once")
+  } finally {
+    custodians[MEMBER - 1] = await startCustodian(net.folderOf(MEMBER), undefined, net.launch)
+  }
   await removeFromGroup(operator, { account, group: READ_BACK_GROUP })
   t.notOk(await seesTrail())
   const renamed = { ...lab, name: 'Pathology of One', role: 'nurse' }
