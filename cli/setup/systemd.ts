@@ -42,11 +42,29 @@ export function requireReachable(path: string): void {
   if (obstacle !== undefined) throw usage(obstacle)
 }
 
-/** Refuses the running Node if the services could not start it. nvm keeps its own in a home folder. */
+/** Names the file, or a folder above it, that a user other than root may change. */
+function replaceablePart(path: string): string | undefined {
+  const { uid, gid, mode } = statSync(path)
+  const othersMayWrite = (mode & (gid === 0 ? 0o002 : 0o022)) !== 0
+  if (uid !== 0 || othersMayWrite) return path
+  return path === '/' ? undefined : replaceablePart(dirname(path))
+}
+
+function obstacleToNode(node: string): string | undefined {
+  if ((statSync(node).mode & 0o001) === 0) return `the services' users may not run ${node}`
+  const obstacle = obstacleTo(node)
+  if (obstacle !== undefined) return obstacle
+  const part = replaceablePart(node)
+  return part && `the services hold keys, and a user other than root may change ${part}`
+}
+
+/**
+ * Refuses the running Node if the services could not start it, or if another user could replace it.
+ * nvm keeps its own in a home folder.
+ */
 function requireReachableNode(): void {
   const node = process.execPath
-  const isPrivate = (statSync(node).mode & 0o001) === 0
-  const obstacle = isPrivate ? `the services' users may not run ${node}` : obstacleTo(node)
+  const obstacle = obstacleToNode(node)
   if (obstacle === undefined) return
   const copy = `install -D '${node}' ${NODE_COPY}`
   throw usage(

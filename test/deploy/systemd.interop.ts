@@ -80,7 +80,7 @@ t.test('each service arms the watchdog, and keeps feeding it', async (t) => {
 })
 
 t.test(
-  'a Node that the services cannot start is refused',
+  'a Node that the services cannot start, or that others can replace, is refused',
   { skip: cannotHide('/run') },
   async (t) => {
     const dir = join(siteParent(t), 'city')
@@ -90,8 +90,8 @@ t.test(
     copyFileSync(process.execPath, STELE_NODE)
     // The folder is the sign that systemd runs.
     const script = 'mkdir -p /run/systemd/system && exec "$0" run --systemd --dir "$1"'
-    const install = () =>
-      spawnSync(...hiding('/run', 'sh', '-c', script, LAUNCHER, dir), {
+    const install = (line = script) =>
+      spawnSync(...hiding('/run', 'sh', '-c', line, LAUNCHER, dir), {
         env: { ...process.env, STELE_NODE },
         encoding: 'utf8',
       }).stderr
@@ -100,6 +100,10 @@ t.test(
     t.match(hidden, `install -D '${STELE_NODE}' /opt/node/bin/node`)
     chmodSync(STELE_NODE, 0o700)
     t.match(install(), `the services' users may not run ${STELE_NODE}`)
+
+    const shared = 'install -D "$STELE_NODE" /run/nvm/bin/node && chmod o+w /run/nvm'
+    const fromShared = `${shared} && export STELE_NODE=/run/nvm/bin/node && ${script}`
+    t.match(install(fromShared), 'a user other than root may change /run/nvm.')
   },
 )
 
