@@ -87,7 +87,8 @@ const GROUPS = [
     'portal/records.browser',
     'package/sdk.browser',
   ].map((name) => `test/${name}.ts`),
-  // research.browser.ts stays apart: after its model, a site would refuse the rewarded table here.
+  ['pictures', 'research'].map((name) => `test/portal/${name}.browser.ts`),
+  // research.browser.ts cannot join these: after its model, a site would refuse the rewarded table here.
   ['features', 'staff'].map((name) => `test/portal/${name}.browser.ts`),
   [
     'gateway/payments',
@@ -186,7 +187,7 @@ const WITHOUT_NETWORK = [
   /^test\/node\/(?:alerts|charts|records|sync|trail|transactions)\/.*\.medium\./,
   /^test\/deploy\/(?:helm|java-trust|nginx|systemd)\./,
   /^test\/(?:outside\/(?:mail|pyx12)|package\/(?:entries|program)|s3\/store)\./,
-  /^test\/portal\/(?:chart|documents|timeouts)\.browser\./,
+  /^test\/portal\/(?:chart|documents|family-screens|timeouts)\.browser\./,
 ]
 
 /** The slower files that need a real disk, or that show how the product works on one. */
