@@ -102,3 +102,19 @@ t.test('no test has a pattern of either kind', async (t) => {
   })
   t.same(found, [])
 })
+
+/** fast-check returns a promise, so a test that drops it passes before its property has been tried. */
+const DROPPED_PROPERTY = /(?:[^(\s]\s*\n\s*|doesNotThrow\(\s*\(\) =>\s*)fc\.assert\(/
+
+t.test('every test waits for its properties', async (t) => {
+  const call = `fc.${'assert'}(property)`
+  const drops = (line) => DROPPED_PROPERTY.test(`const property = make()\n  ${line}`)
+  t.same([call, `t.doesNotThrow(() => ${call})`].map(drops), [true, true])
+  t.same([`await ${call}`, `await t.resolves(\n  ${call})`].map(drops), [false, false])
+  const textOf = (file) => readFileSync(join(ROOT, file), 'utf8')
+  const files = globSync('test/**/*.ts', { cwd: ROOT })
+  t.same(
+    files.filter((file) => DROPPED_PROPERTY.test(textOf(file))),
+    [],
+  )
+})

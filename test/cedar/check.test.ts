@@ -1,6 +1,6 @@
 // Policy files: what is refused and where, what reaches the ledger, and the engine at the limits.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { checkPolicy } from '../../cedar/check.ts'
 import { authorize, parses } from '../../cedar/engine.ts'
@@ -201,7 +201,7 @@ t.test('the engine survives the deepest expressions that the limits admit', asyn
     mixes,
     (wrappers) => void outcomes.add(exercise(when(deepest(wrappers)))),
   )
-  fc.assert(property, { seed: 23, numRuns: Number(process.env.STELE_FUZZ_RUNS ?? 40) })
+  await fc.assert(property, { seed: 23, numRuns: Number(process.env.STELE_FUZZ_RUNS ?? 40) })
   t.ok(outcomes.has('evaluated'))
 })
 
@@ -235,7 +235,7 @@ t.test('the engine survives any sequence of tokens that the limits admit', async
     places,
     (text, place) => void outcomes.add(exercise(place(text))),
   )
-  fc.assert(property, { seed: 23, numRuns: 15 * Number(process.env.STELE_FUZZ_RUNS ?? 40) })
+  await fc.assert(property, { seed: 23, numRuns: 15 * Number(process.env.STELE_FUZZ_RUNS ?? 40) })
   t.strictSame([...outcomes].sort(), ['evaluated', 'refused', 'unparsable'])
   for (const [item, joint] of [
     ['a', ' '],
@@ -273,6 +273,6 @@ t.test('any text is either read or refused with a line that exists', async (t) =
       )
     }
   })
-  fc.assert(property, { seed: 23, numRuns: bySize({ usual: 100, full: 300 }) })
+  await fc.assert(property, { seed: 23, numRuns: bySize({ usual: 100, full: 300 }) })
   t.ok(refused > 50)
 })

@@ -2,7 +2,7 @@
 import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createNetwork } from '../../cli/devnet/create-network.ts'
 import { detailsOf, detailsOptions } from '../../cli/support/audit-details-file.ts'
@@ -221,7 +221,7 @@ t.test('a full id is never looked up, and a prefix needs four digits', async (t)
       references.prefixOf(`${prefix.toUpperCase()}…`) === prefix
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  await t.resolves(fc.assert(property, { seed: 1 }))
   t.throws(() => references.consentId('abc'), /at least its first 4/)
   t.throws(() => references.memberNumber('0'), /Expected an integer/)
 })

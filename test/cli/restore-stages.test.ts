@@ -1,7 +1,7 @@
 // The stages of `stele restore` against the real membership contract. Runs are killed before and
 // after each step, while the others vote, refuse, wait too long, and propose nodes of their own.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { admitNode } from '../../cli/commands/backup/restore-stages.ts'
 import { findLostMember } from '../../cli/commands/backup/rebuild.ts'
@@ -257,7 +257,7 @@ t.test('whatever interrupts it, a restore ends with one new node that is its own
   }
   const events = fc.array(event, { minLength: 4, maxLength: 24 })
   const protocols = fc.constantFrom(2, 4, NEWEST_PROTOCOL)
-  const property = fc.asyncProperty(fc.constantFrom(4, 5), protocols, events, play)
+  const property = fc.property(fc.constantFrom(4, 5), protocols, events, play)
   await fc.assert(property, { seed: 98, numRuns: 120 })
   const kinds = ['data lost', 'held-up', 'late ballot', 'open', 'pending', 'renumber']
   t.same([...seen].sort(), [...ENDINGS, ...kinds], 'every case has come up')

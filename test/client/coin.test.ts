@@ -1,5 +1,5 @@
 // A coin account follows from the wallet, and its address survives copying but no typo.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { coinAddress, coinClient, parseCoinAddress } from '../../main/sdk/portal.ts'
 import { statementCsv } from '../../main/sdk/portal.ts'
@@ -37,7 +37,7 @@ t.test('a typo, other text and another network are refused', async (t) => {
     .tuple(fc.nat(address.length - 1), fc.string({ maxLength: 1 }))
     .map(([at, typed]) => address.slice(0, at) + typed + address.slice(at + 1))
   const other = fc.oneof(typo, fc.string()).filter((text) => text !== address)
-  fc.assert(
+  await fc.assert(
     fc.property(other, (text) => isRefused(text)),
     { seed: 30, numRuns: 500 },
   )

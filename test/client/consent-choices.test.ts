@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compileConsent, RESOURCE_TYPE_SYSTEM, type ConsentChoices } from '../../client/consent-choices.ts'
 import { consentTerms } from '../../primitives/calls/index.ts'
@@ -33,7 +33,7 @@ t.test('days are whole UTC days with both ends in (CO9)', async (t) => {
 })
 
 t.test('every period is a whole number of days, whatever the clock says', async (t) => {
-  t.doesNotThrow(() => fc.assert(fc.property(fc.integer({ min: 0, max: 4_000_000_000_000 }), fc.integer({ min: 1, max: 36_525 }), (nowMs, days) => {
+  await t.resolves(fc.assert(fc.property(fc.integer({ min: 0, max: 4_000_000_000_000 }), fc.integer({ min: 1, max: 36_525 }), (nowMs, days) => {
     const { from, until } = compileConsent({ ...base, days }, tags, nowMs)
     return from % 86_400_000n === 0n && until - from === BigInt(days) * 86_400_000n && from <= BigInt(nowMs) && BigInt(nowMs) < until
   }), { seed: 1 }))

@@ -1,5 +1,5 @@
 // Amending, comparing and describing consents, and checking whose a FHIR Consent is.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { asListed } from '../../client/charts/same-consent.ts'
 import { compileConsent } from '../../client/consent-choices.ts'
@@ -38,7 +38,7 @@ t.test('amending the end of a grant changes nothing else, even without its tag k
     const amended = amendTerms(grantAsDirective(asListed(before), known), { days: 30 }, known, NOW)
     return t.same(asGrant(amended), after)
   })
-  fc.assert(property, { seed: 23, numRuns: 25 })
+  await fc.assert(property, { seed: 23, numRuns: 25 })
 })
 
 t.test('an amendment keeps the other end of the data period, and earlier exceptions', async (t) => {

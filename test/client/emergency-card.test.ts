@@ -1,5 +1,5 @@
 // The emergency card: its text, and its pictures as a decoder of another author reads them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import jsQR from 'jsqr'
 import t from 'tap'
 import { emergencyCardBlocks, emergencyCardSvg } from '../../client/emergency/card-image.ts'
@@ -67,5 +67,5 @@ t.test('a scanner may change case and white space, but nothing else', async (t) 
       return error.code === 'CLIENT_CARD_INVALID'
     }
   })
-  t.doesNotThrow(() => fc.assert(damaged, { seed: 1, numRuns: 500 }))
+  await t.resolves(fc.assert(damaged, { seed: 1, numRuns: 500 }))
 })

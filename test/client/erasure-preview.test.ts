@@ -1,6 +1,6 @@
 // What a patient is told about linked records, against what the contracts then close and destroy.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { explainErasures } from '../../client/links/follow-ups.ts'
 import { previewErasure } from '../../client/links/preview-erasure.ts'
@@ -106,7 +106,7 @@ t.test('the preview lists what closes, and what the custodian may then destroy',
   }
   const step = fc.tuple(fc.constantFrom('erase', 'erase', 'withdraw'), fc.constantFrom(...NAMES))
   const steps = fc.array(step, { minLength: 5, maxLength: 5 })
-  await fc.assert(fc.asyncProperty(linkedEntries, steps, play), { seed: 58, numRuns: 20 })
+  await fc.assert(fc.property(linkedEntries, steps, play), { seed: 58, numRuns: 20 })
   t.ok(
     Object.values(seen).every((count) => count > 10),
     JSON.stringify(seen),
@@ -195,7 +195,7 @@ t.test('a sharing names the documents that links close, and can include each', a
     }
   }
   const uncited = NAMES.map((name) => ({ name, ...(name === 'file' && { is: name }) }))
-  const property = fc.asyncProperty(linkedEntries, fc.subarray(NAMES), play)
+  const property = fc.property(linkedEntries, fc.subarray(NAMES), play)
   await fc.assert(property, { seed: 58, numRuns: 20, examples: [[uncited, []]] })
   t.ok(
     Object.values(seen).every((count) => count > 0),

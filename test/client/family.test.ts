@@ -1,5 +1,5 @@
 // The parts of recovery that need no network: requests, fingerprints, wallets and the tag key's format.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { assignAccounts } from '../../client/family/assign-accounts.ts'
 import { parseFingerprint } from '../../client/family/fingerprint.ts'
@@ -52,7 +52,7 @@ t.test('a request survives line breaks, and any other change is noticed', async 
       return error.code === 'CLIENT_KEY_REQUEST_INVALID'
     }
   }
-  t.doesNotThrow(() => fc.assert(fc.property(edits, isNoticed), SEEDED))
+  await t.resolves(fc.assert(fc.property(edits, isNoticed), SEEDED))
 })
 
 t.test('a fingerprint can be typed with spaces, but not in part', async (t) => {
@@ -69,7 +69,7 @@ t.test('no account serves twice unless the assignment says so', async (t) => {
     const isDistinct = new Set(accounts.map(toHex)).size === hospitals.length
     return links === !isDistinct && links === person.length < hospitals.length
   })
-  t.doesNotThrow(() => fc.assert(property, SEEDED))
+  await t.resolves(fc.assert(property, SEEDED))
 
   const [a, b] = [1, 2].map((member) => ({ member, account: bytes32(`at ${member}`) }))
   const at = (member, serving = []) => ({ member, serving })

@@ -1,6 +1,6 @@
 // Blocks and saved proofs are shown only if they verify. The chain has real signatures, and its
 // voters change at block 3. Its nodes are scripted, so that they can lie, lag and prune.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readSpent } from '../../client/actions/ask-aggregate.ts'
 import { chainFromGenesis } from '../../client/chain.ts'
@@ -155,7 +155,7 @@ t.test('a file cannot choose its own signers', async (t) => {
 t.test('a receipt with a flipped bit is refused with a code', async (t) => {
   const bytes = Buffer.from(proving(5).tx_receipt.bundle, 'hex')
   const client = connect({})
-  for (const bit of fc.sample(fc.nat(8 * bytes.length - 1), SEEDED)) {
+  for (const bit of await fc.sample(fc.nat(8 * bytes.length - 1), SEEDED)) {
     const altered = bytes.with(bit >> 3, bytes[bit >> 3] ^ (1 << (bit & 7)))
     await t.rejects(
       check(altered, client),
@@ -167,7 +167,7 @@ t.test('a receipt with a flipped bit is refused with a code', async (t) => {
 
 t.test('a height or an id is read as people copy it', async (t) => {
   const locales = fc.constantFrom('en', 'de', 'fr')
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.maxSafeNat(),
       locales,

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { planFromGenerator } from '../../cli/demo/import-plan.ts'
 import { memorySpool } from '../../client/cipher-spool.ts'
@@ -14,7 +14,7 @@ import { seed } from './fake-node.ts'
 t.test('the search finds a needle as text, hex and base64 at any alignment', async (t) => {
   const search = new NeedleSearch(['Priya Haddad', '999-12-3456'])
   const form = fc.constantFrom('utf8', 'hex', 'base64', 'base64url')
-  t.doesNotThrow(() => fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 40 }), form, fc.constantFrom('Priya Haddad', '999-12-3456'), (before, after, encoding, needle) => {
+  await t.resolves(fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), fc.uint8Array({ maxLength: 40 }), form, fc.constantFrom('Priya Haddad', '999-12-3456'), (before, after, encoding, needle) => {
     const plain = Buffer.concat([before, Buffer.from(needle), after])
     const haystack = encoding === 'utf8' ? plain : Buffer.from(plain.toString(encoding as BufferEncoding))
     return search.find(haystack).has(needle)

@@ -1,6 +1,6 @@
 // What the clinician's one box makes of her text, and how its hits are joined into people.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { hitsOf } from '../../client/portal/finding/hits.ts'
 import { isLikelyNumber, numbersOf, parsePatientQuery } from '../../client/portal/finding/query.ts'
@@ -72,9 +72,9 @@ function findsHer({ text, name, birthDate }) {
 
 t.test('a name and a birth date are understood however they are typed', async (t) => {
   const hasOneReading = (patient) => findsHer(patient).birthDates.length === 1
-  t.doesNotThrow(() => fc.assert(fc.property(typedPatient(CLEAR_FORMS), hasOneReading), RUNS))
+  await t.resolves(fc.assert(fc.property(typedPatient(CLEAR_FORMS), hasOneReading), RUNS))
   const keepsHers = (patient) => void findsHer(patient)
-  t.doesNotThrow(() => fc.assert(fc.property(typedPatient(UNCLEAR_FORMS), keepsHers), RUNS))
+  await t.resolves(fc.assert(fc.property(typedPatient(UNCLEAR_FORMS), keepsHers), RUNS))
 })
 
 t.test('any text gives a fault, or terms that the gateway and the ledger accept', async (t) => {
@@ -93,7 +93,7 @@ t.test('any text gives a fault, or terms that the gateway and the ledger accept'
     assert.ok(birthDates.length <= FINDING_LIMITS.birthDatesMax)
     if (isWholeName) for (const birthDate of birthDates) parseNameTerm({ name, birthDate })
   }
-  t.doesNotThrow(() => fc.assert(fc.property(text, isUsable), { ...RUNS, numRuns: 5_000 }))
+  await t.resolves(fc.assert(fc.property(text, isUsable), { ...RUNS, numRuns: 5_000 }))
 })
 
 t.test('an ambiguous date keeps every reading', async (t) => {

@@ -1,7 +1,7 @@
 // Which staff directories a reader accepts, and which a node keeps.
 import { readdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { changeDirectory } from '../../client/staff/change-directory.ts'
 import { chooseDirectory } from '../../client/staff/fetch-directory.ts'
@@ -65,7 +65,7 @@ t.test('no changed byte passes', async (t) => {
       return choose(changed).directory === undefined
     },
   )
-  t.doesNotThrow(() => fc.assert(flips, { seed: 1, numRuns: 300 }))
+  await t.resolves(fc.assert(flips, { seed: 1, numRuns: 300 }))
 })
 
 t.test('names are one printable line, in any script', async (t) => {

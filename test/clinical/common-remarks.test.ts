@@ -1,5 +1,5 @@
 // Goal: what holds for a whole list is said once, above it, and no line loses anything else.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { summaryPage } from '../../cli/support/text/summary-page.ts'
 import { ipsOf, summarize, withCommonRemark } from '../../client/summary/index.ts'
@@ -39,7 +39,7 @@ t.test(`each line and the remark together say what the line said (seed ${SEED})`
     dose: fc.constantFrom('', '5 mg daily'),
     dateAsserted: fc.constantFrom('2026-01-05', '2026-01-06'),
   })
-  const lists = fc.sample(fc.array(drug, { minLength: 1, maxLength: 4 }), {
+  const lists = await fc.sample(fc.array(drug, { minLength: 1, maxLength: 4 }), {
     seed: SEED,
     numRuns: 60,
   })

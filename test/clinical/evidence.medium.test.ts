@@ -1,6 +1,6 @@
 // Goal: the records that two hospitals choose, each alone, give the summary of their whole charts.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { choosePage } from '../../clinical/evidence/page.ts'
 import { traceOf } from '../../clinical/evidence/trace.ts'
@@ -239,7 +239,7 @@ t.test('generated histories', { timeout: 0 }, async (t) => {
     if (difference) throw new Error(JSON.stringify(difference))
   })
   const numRuns = bySize({ usual: 100, full: 1000 })
-  fc.assert(property, { seed: SEED, numRuns, includeErrorInReport: true })
+  await fc.assert(property, { seed: SEED, numRuns })
   t.comment(total, counts)
   for (const [name, count] of Object.entries(counts)) t.ok(count >= numRuns / 20, name)
   t.ok(total.widened <= total.runs / 20, 'a choice is rarely widened')
@@ -288,7 +288,7 @@ t.test('pages lose no record, and each reads as in the whole chart', { timeout: 
     }
     laterPages += pages.length - 1
   })
-  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 40, full: 400 }) })
+  await fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 40, full: 400 }) })
   t.ok(laterPages > 10, `${laterPages} later pages`)
 })
 
@@ -312,7 +312,7 @@ t.test(
       assert.deepEqual(shownOf(held, NOW_MS), shownOf(entries, NOW_MS))
       if (held.length > chosen.length && held.length < entries.length) added++
     })
-    fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 30, full: 500 }) })
+    await fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 30, full: 500 }) })
     t.ok(added > 0, `${added} pages added to the choice, and left a rest`)
   },
 )
@@ -335,7 +335,7 @@ t.test("the records like a line's give its whole history", { timeout: 0 }, async
       found += whole[at].length - records.length
     }
   })
-  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 20, full: 200 }) })
+  await fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 20, full: 200 }) })
   t.ok(found > 10, `${found} records came only with the history`)
 })
 

@@ -1,6 +1,6 @@
 // Goal: a finding stays under its own study, site or drug, and no other study's takes its place.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { summaryPage } from '../../cli/support/text/summary-page.ts'
 import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
@@ -120,36 +120,33 @@ const study = fc.record({
 
 for (const [format, write] of Object.entries(WRITERS))
   t.test(`every valid finding of ${format} is under its own study`, async (t) => {
-    const property = fc.asyncProperty(
-      fc.array(study, { minLength: 2, maxLength: 6 }),
-      async (drawn) => {
-        const studies = drawn.map((each, n) => ({
-          ...each,
-          hour: n + 1,
-          words: `Lesion q${n}`,
-          old: `Wrong z${n}`,
-        }))
-        const entries = entriesOf(await write(studies)).map((each) => ({
-          ...each,
-          fullUrl: `urn:uuid:${each.json.id}`,
-        }))
-        const summary = summarize(entries, OPTIONS)
-        const ips = ipsOf(entries, OPTIONS)
-        const views = [
-          summaryPage({ ...summary, past: [] }).split('\n'),
-          ips.entry[0].resource.section.flatMap(({ text }) => text.div.split('</p>')),
-          textsOf(summarize(bundleEntries(ips, 'Copy'), OPTIONS).results),
-        ]
-        for (const lines of views)
-          for (const { name, fate, words, old } of studies) {
-            const own = lines.filter((line) => line.includes(words))
-            assert.equal(own.length, fate === 'entered-in-error' ? 0 : 1, `${words} in ${lines}`)
-            for (const line of own) assert.ok(line.includes(name), line)
-            assert.ok(!lines.some((line) => line.includes(old)), `${old} in ${lines}`)
-          }
-      },
-    )
-    await t.resolves(fc.assert(property, { seed: SEED, numRuns: 20, includeErrorInReport: true }))
+    const property = fc.property(fc.array(study, { minLength: 2, maxLength: 6 }), async (drawn) => {
+      const studies = drawn.map((each, n) => ({
+        ...each,
+        hour: n + 1,
+        words: `Lesion q${n}`,
+        old: `Wrong z${n}`,
+      }))
+      const entries = entriesOf(await write(studies)).map((each) => ({
+        ...each,
+        fullUrl: `urn:uuid:${each.json.id}`,
+      }))
+      const summary = summarize(entries, OPTIONS)
+      const ips = ipsOf(entries, OPTIONS)
+      const views = [
+        summaryPage({ ...summary, past: [] }).split('\n'),
+        ips.entry[0].resource.section.flatMap(({ text }) => text.div.split('</p>')),
+        textsOf(summarize(bundleEntries(ips, 'Copy'), OPTIONS).results),
+      ]
+      for (const lines of views)
+        for (const { name, fate, words, old } of studies) {
+          const own = lines.filter((line) => line.includes(words))
+          assert.equal(own.length, fate === 'entered-in-error' ? 0 : 1, `${words} in ${lines}`)
+          for (const line of own) assert.ok(line.includes(name), line)
+          assert.ok(!lines.some((line) => line.includes(old)), `${old} in ${lines}`)
+        }
+    })
+    await t.resolves(fc.assert(property, { seed: SEED, numRuns: 20 }))
   })
 
 t.test('a report has its name, date and conclusion, and its other lines as remarks', async (t) => {

@@ -1,5 +1,5 @@
 // Goal: a drug leaves the current ones only by the rules, has one line, and shows a true last dose.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
 import { findCurrentItems } from '../../clinical/current/current-items.ts'
@@ -60,7 +60,7 @@ t.test(`a drug moves only if the last two lists omit it (seed ${SEED})`, async (
   }
   const years = [2020, 2021, 2022, 2023]
   let movedCount = 0
-  for (const history of sample(histories, 80)) {
+  for (const history of await sample(histories, 80)) {
     const statements = history.flatMap(({ lists, keeper }) =>
       lists.flatMap((name, at) => {
         const moves = !lists[2] && !lists[3] && !keeper
@@ -162,7 +162,7 @@ t.test(`one drug has one line, and strengths conflict (seed ${SEED})`, async (t)
       strengths: spellings.filter((name) => full.includes(name)).length,
     })),
   )
-  for (const { spellings, strengths } of sample(charts, 60)) {
+  for (const { spellings, strengths } of await sample(charts, 60)) {
     const { medicines, conflicts } = summaryOf(spellings.map((name) => order(name)))
     const isOne = strengths < 2
     t.strictSame(
@@ -202,7 +202,7 @@ t.test(`the last dose has its own date and place (seed ${SEED})`, async (t) => {
     }),
     { selector: ({ year }) => year, maxLength: 5 },
   )
-  for (const all of sample(orders, 80)) {
+  for (const all of await sample(orders, 80)) {
     const [{ dosage }] = summaryOf(
       listed('furosemide', 2026),
       all.map(({ year, name, route, status, kind }) =>

@@ -1,5 +1,5 @@
 // Which diagnoses of visits stand with the problems, and which complications name an implant.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, ipsOf, summarize } from '../../client/summary/index.ts'
 import { falseClaims, vanished } from './diagnosis-truth.ts'
@@ -217,7 +217,7 @@ t.test(
         problemsOf(bundleEntries(bundle, 'IPS')) === expected
       )
     })
-    t.doesNotThrow(() => fc.assert(property, { seed: 94, numRuns: 60 }))
+    await t.resolves(fc.assert(property, { seed: 94, numRuns: 60 }))
   },
 )
 
@@ -266,7 +266,7 @@ t.test('each count and date is that of its wording, and each wording is printed'
     const coded = all.map(([start, written]) => ({ start, wording: concept(written).text }))
     return falseClaims(summary, coded).length + vanished(summary, coded).length === 0
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 94, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { seed: 94, numRuns: 60 }))
 })
 
 t.test('a complication is no implant, but may name one', async (t) => {

@@ -1,6 +1,6 @@
 // Goal: medicines are joined only on proof, a stop is never hidden, and only what is over ends.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { plainDrugName } from '../../clinical/medication.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
@@ -109,7 +109,7 @@ t.test('whatever codes they share, drugs stay apart, and each stop finds its own
       JSON.stringify(summarize(all.toReversed(), { nowMs })) === JSON.stringify(summary)
     return [...medicines, ...past, ...conflicts].every(isPure) && chart.every(isShown) && isStable
   }
-  t.doesNotThrow(() => fc.assert(fc.property(fc.array(record), holds), { seed: 60, numRuns: 200 }))
+  await t.resolves(fc.assert(fc.property(fc.array(record), holds), { seed: 60, numRuns: 200 }))
 })
 
 t.test('what proves that two records are one line', async (t) => {

@@ -1,6 +1,6 @@
 // Goal: no line has another drug's name or dose, hides its age, or leaves out a device or a danger.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { summaryPage } from '../../cli/support/text/summary-page.ts'
 import { bundleEntries, summarize } from '../../client/summary/index.ts'
@@ -75,7 +75,7 @@ t.test('a coded drug keeps its name and dose, wherever its references lead', asy
       return drugs.every((names, at) => names.some((name) => lines.includes(`${name}: sig ${at}`)))
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 151, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { seed: 151, numRuns: 60 }))
   const brand = ['Unheardof', '2 mg']
   const entry = ['Warfarin', 'r0c0', 'r0c1']
   t.strictSame(medicinesIn([], [brand], [entry]), ['Unheardof: 2 mg'], 'an unknown brand')

@@ -1,6 +1,6 @@
 // Generated charts, whose records share misleading codes and contradict each other.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { summarize } from '../../client/summary/index.ts'
 
@@ -76,5 +76,5 @@ t.test('all that is current has a line under its own name, in any order of recor
       summary,
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300, includeErrorInReport: true }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }))
 })

@@ -1,6 +1,6 @@
 // Which results share a row, and which organism a susceptibility stands with.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readEntries } from '../../cli/commands/record/summary-input.ts'
 import { itemsOf, loadUnits, summarize, trendsOf } from '../../client/summary/index.ts'
@@ -284,7 +284,7 @@ t.test('every susceptibility stands with its own organism, or with none', async 
     assert.deepEqual(summarize(entriesOf(records).reverse(), options), summary)
   }
   const property = fc.property(fc.array(isolate, { maxLength: 5 }), holds)
-  t.doesNotThrow(() => fc.assert(property, { seed: 60, numRuns: 300, includeErrorInReport: true }))
+  await t.resolves(fc.assert(property, { seed: 60, numRuns: 300 }))
 })
 
 t.test('a withdrawn organism or susceptibility is not shown as found', async (t) => {

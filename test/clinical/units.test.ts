@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import ucum from '@lhncbc/ucum-lhc'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseTests, testOfLoinc } from '../../clinical/terminology/tests.ts'
 import { loadUnits } from '../../clinical/units/load.ts'
@@ -131,7 +131,7 @@ t.test('concentrations convert as arithmetic says, in any case of letters', asyn
     return Number.isNaN(expected) ? found === undefined : Math.abs(found / expected - 1) < 1e-3
   }
   const property = fc.property(unit, unit, analyte, fc.integer({ min: 1, max: 999 }), holds)
-  t.doesNotThrow(() => fc.assert(property, { seed: 60, numRuns: 1000 }))
+  await t.resolves(fc.assert(property, { seed: 60, numRuns: 1000 }))
 })
 
 t.test('German spellings', async (t) => {

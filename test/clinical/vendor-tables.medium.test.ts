@@ -2,7 +2,7 @@
 // The tables are read here by other means than the converter's.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { bundleEntries, summarize } from '../../client/summary/index.ts'
 import { ccda, convert, LOINC, section, SNOMED, template } from '../helpers/inputs/ccda.ts'
@@ -121,7 +121,7 @@ t.test("an open entry that says `completed` follows its row's status", async (t)
       return line.text.includes(`sig ${at}`) && hasDoubt === (status === '')
     })
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 60, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 60, numRuns: 100 }))
 })
 
 t.test('a new medicine is current if its row is active', async (t) => {

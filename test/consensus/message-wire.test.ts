@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import type { Message } from '../../consensus/core/message.ts'
 import { decodeMessage, encodeMessage } from '../../consensus/message-wire.ts'
@@ -26,13 +26,13 @@ t.test('a block that is called a noop is refused', (t) => {
   t.end()
 })
 
-t.test('a message cut short, lengthened or garbled is refused with a code, never read past its end', (t) => {
+t.test('a message cut short, lengthened or garbled is refused with a code, never read past its end', async (t) => {
   for (const message of messages) {
     const bytes = encodeMessage(message)
     for (let length = 0; length < Math.min(bytes.length, 200); length++) t.throws(() => decodeMessage(bytes.subarray(0, length)), { code: 'MESSAGE_MALFORMED' })
     t.throws(() => decodeMessage(Uint8Array.of(...bytes.subarray(0, 100), ...bytes.subarray(100), 0)), { code: 'MESSAGE_MALFORMED' })
   }
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
     if (bytes.length > 0) bytes[0] = 1
     if (bytes.length > 1) bytes[1]! %= 15
     try {

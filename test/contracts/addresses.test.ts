@@ -1,5 +1,5 @@
 // Who may announce what, and for how long a record counts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readerOf } from '../../contracts/index.ts'
 import { isMemberPortal, isOrigin } from '../../contracts/membership/announce.ts'
@@ -44,7 +44,7 @@ t.test('a malformed record is refused', async (t) => {
 
 t.test('no origin can widen or end a content security policy', async (t) => {
   const unit = fc.constantFrom(..."aaab1.:-[]*;, '/@?#\\\n")
-  const texts = fc.sample(fc.string({ unit, maxLength: 6 }), { seed: 1, numRuns: 20_000 })
+  const texts = await fc.sample(fc.string({ unit, maxLength: 6 }), { seed: 1, numRuns: 20_000 })
   const taken = texts.filter((text) => isOrigin(`https://${text}`))
   t.ok(taken.length > 100)
   t.same(

@@ -1,5 +1,5 @@
 // A claim goes from submission to one payment, and each step belongs to one party.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { coin as coinAddOn } from '../../add-ons/coin/index.ts'
 import {
@@ -220,7 +220,7 @@ t.test('in any order of steps, one service is paid at most once', async (t) => {
       live.length <= 1 && balance(PROVIDER) - before === (live[0]?.state === 'paid' ? 300n : 0n)
     )
   })
-  fc.assert(property, { seed: 1, numRuns: 25 })
+  await fc.assert(property, { seed: 1, numRuns: 25 })
   t.ok(balance(PROVIDER) > 0n, 'some orders reach a payment')
 })
 
@@ -343,7 +343,7 @@ t.test('after any corrections, the provider keeps what the live claims are due',
       kept() - before === live.reduce((all, claim) => all + claim.row().payable, 0n)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
 })
 
 t.test('the keys for proofs are those of the tables', async (t) => {

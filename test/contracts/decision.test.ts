@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ACTIONS, COARSE_CLASSES, CONFIDENTIALITIES, LICENCES, purposeCovers, PURPOSES, ROLES } from '../../primitives/calls/index.ts'
 import type { Action, ConsentTerms, Purpose } from '../../primitives/calls/index.ts'
@@ -133,7 +133,7 @@ t.test('no consent that does not cover the request ever becomes a basis (propert
     from: fc.bigInt(0n, 20n), length: fc.bigInt(1n, 20n), requires: fc.array(subset(tags, 1), { maxLength: 3 }), classes: subset(COARSE_CLASSES), confidentialityMax: fc.constantFrom(...CONFIDENTIALITIES),
     purposes: subset(PURPOSES, 1), actions: subset(ACTIONS, 1),
   })
-  fc.assert(fc.property(
+  await fc.assert(fc.property(
     fc.array(termsArbitrary, { maxLength: 6 }), fc.bigInt(0n, 40n), fc.constantFrom(...ACTIONS), fc.constantFrom(...PURPOSES),
     fc.array(fc.record({ tags: subset(tags), class: fc.constantFrom(...COARSE_CLASSES), confidentiality: fc.constantFrom(...CONFIDENTIALITIES) }), { minLength: 1, maxLength: 3 }),
     (list, timeMs, action: Action, purpose: Purpose, labels) => {

@@ -1,5 +1,5 @@
 // After random events, the ledger's counts equal a recount of units that a plain model has followed.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { holdings, stock } from '../../contracts/drugs/tables.ts'
 import { bytes32 } from '../helpers/contract-world.ts'
@@ -136,9 +136,9 @@ async function run(moves) {
 
 t.test('counts for each lot, holder, site and container equal a recount', async (t) => {
   const move = fc.tuple(fc.constantFrom(...KINDS), fc.nat(11), fc.nat(3))
-  await fc.assert(
-    fc.asyncProperty(fc.array(move, { minLength: 10, maxLength: 80, size: 'max' }), run),
-    { seed: 30, numRuns: 40 },
-  )
+  await fc.assert(fc.property(fc.array(move, { minLength: 10, maxLength: 80, size: 'max' }), run), {
+    seed: 30,
+    numRuns: 40,
+  })
   t.same([...accepted].sort(), [...new Set([...KINDS, 'receive'])].sort(), 'every step took effect')
 })

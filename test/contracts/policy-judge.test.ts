@@ -1,5 +1,5 @@
 // The policy judge on hand-made state: the default policy, certified facts, caching and cost.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { policyAllows } from '../../contracts/access/policy.ts'
 import { accounts, attributes } from '../../contracts/identity/accounts.ts'
@@ -66,7 +66,7 @@ t.test(
         return allows(scene({ table, values: { role, licence } })({ purpose, action })) === expected
       }),
     )
-    fc.assert(property, { seed: 23, numRuns: 80 })
+    await fc.assert(property, { seed: 23, numRuns: 80 })
     t.equal(outcomes.size, 2)
   },
 )

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { candidatesAnswer, checksumOf } from '../../custodian-api/messages/candidates.ts'
 import { CandidateIndex } from '../../custodian/candidates/candidate-index.ts'
@@ -141,7 +141,7 @@ t.test('an index that is behind, damaged or of another history misses nothing', 
   const steps = fc.array(
     fc.tuple(fc.constantFrom(...names, 'toggle'), fc.integer({ min: 1, max: 270 })),
   )
-  const property = fc.asyncProperty(steps, async (list) => {
+  const property = fc.property(steps, async (list) => {
     scene.chart = { subject, entries: scene.chart.entries.slice(0, 200) }
     for (const [name, count] of list) await scene[name](count)
     await Promise.all([scene.check(), scene.save(), scene.check()])
@@ -237,7 +237,7 @@ t.test('an answer sends each outline of a pack once, and loses no candidate', as
     assert.equal(sent.value.length, new Set(list.map((each) => JSON.stringify(each))).size)
     assert.deepEqual(new Set(candidatesAnswer.unwrap(sent)), new Set(found))
   })
-  fc.assert(property, { seed: 123 })
+  await fc.assert(property, { seed: 123 })
 })
 
 t.test('a ranking lists the first, and counts each other match with its like', async () => {
@@ -278,7 +278,7 @@ t.test('a ranking lists the first, and counts each other match with its like', a
     assert.deepEqual(counted.sort(), others.map(likeness).sort())
     assert.equal(groups.length, new Set(counted).size)
   })
-  fc.assert(property, { seed: 171 })
+  await fc.assert(property, { seed: 171 })
 })
 
 t.test('after a restart, a ranking lists every candidate, and has the log loaded', async (t) => {

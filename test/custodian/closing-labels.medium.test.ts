@@ -1,7 +1,7 @@
 // Goal: labelling again opens a record to no reader, whatever the patient's consents are, and every
 // refusal of a topic that it finds holds. The contracts decide, on a chain in memory.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compileDirective } from '../../client/directives/choices.ts'
 import { emergencyTerms } from '../../client/emergency/rules.ts'
@@ -196,7 +196,7 @@ t.test('new labels open a record to nobody, before and after the vote', async (t
       assert.ok(!world.readings(6).some((each) => each.endsWith(`TREAT ${place}`)))
     },
   )
-  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 300, full: 4000 }) })
+  await fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 300, full: 4000 }) })
   t.ok(Math.min(...Object.values(seen)) > 20, JSON.stringify(seen))
 })
 
@@ -239,7 +239,7 @@ t.test('a directive that is said not to widen gives no request a better ruling',
       assert.ok(!isBetter || allowed[widening].includes(change), change)
     }
   })
-  fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 3000, full: 50_000 }) })
+  await fc.assert(property, { seed: SEED, numRuns: bySize({ usual: 3000, full: 50_000 }) })
   t.equal(seen.size, 3)
 })
 
@@ -273,7 +273,7 @@ t.test("under the portal's choices, a normal record gets its exact labels", asyn
       return choiceUnder(directives, { level: 'N', found }) === 'exact'
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: SEED, numRuns: 200 }))
+  await t.resolves(fc.assert(property, { seed: SEED, numRuns: 200 }))
 })
 
 t.test('a record gets no more doubt or marks than her consents call for', async (t) => {

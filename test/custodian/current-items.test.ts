@@ -1,6 +1,6 @@
 // Which restricted records the custodian marks as current, and that an erasure never adds one.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { visitDaily } from '../../custodian/links/ageing.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -164,7 +164,7 @@ t.test('a stopped prescription closes at once, in all versions', async (t) => {
 })
 
 t.test('an erasure opens nothing, even if the custodian never read the record', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.subarray(ids(MEDICINES, SECOND_STEP, NEVER)),
     fc.shuffledSubarray([...ids(ENDS), 'stay', 'drug', 'oldLoss'], { minLength: 1, maxLength: 2 }),
     async (others, closers) => {

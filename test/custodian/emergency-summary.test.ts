@@ -1,7 +1,7 @@
 // What the first step of break-glass opens, whichever release stored the records and in what order.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { emergencyChartText } from '../../cli/commands/emergency/emergency-text.ts'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
@@ -189,47 +189,42 @@ t.test(
       fc.array(arbitrary, { minLength: length, maxLength: length })
     const writers = each(fc.constantFrom('same', 'same', 'released', 'today'), ALL)
     const fates = each(fc.constantFrom('N', 'N', 'N', 'R', 'V', 'withdraw', 'erase'), ALONE)
-    const property = fc.asyncProperty(
-      writers,
-      fates,
-      fc.boolean(),
-      async (by, fated, isFollowing) => {
-        const hospital = new Hospital()
-        const fateOf = (resource) => fated[ALONE.indexOf(resource)] ?? 'N'
-        const batch = []
-        for (const [at, resource] of ALL.entries()) {
-          const level = fateOf(resource)
-          batch.push(['R', 'V'].includes(level) ? { ...resource, level } : resource)
-          if (by[at] === 'same' && at < ALL.length - 1) continue
-          const since = hospital.lastChange
-          hospital.write(batch.splice(0), by[at] !== 'today')
-          if (isFollowing) await hospital.complete(since)
+    const property = fc.property(writers, fates, fc.boolean(), async (by, fated, isFollowing) => {
+      const hospital = new Hospital()
+      const fateOf = (resource) => fated[ALONE.indexOf(resource)] ?? 'N'
+      const batch = []
+      for (const [at, resource] of ALL.entries()) {
+        const level = fateOf(resource)
+        batch.push(['R', 'V'].includes(level) ? { ...resource, level } : resource)
+        if (by[at] === 'same' && at < ALL.length - 1) continue
+        const since = hospital.lastChange
+        hospital.write(batch.splice(0), by[at] !== 'today')
+        if (isFollowing) await hospital.complete(since)
+      }
+      for (const resource of ALONE) {
+        const args = {
+          subject: hospital.patient.account,
+          records: [hospital.recordId(resource.id)],
         }
-        for (const resource of ALONE) {
-          const args = {
-            subject: hospital.patient.account,
-            records: [hospital.recordId(resource.id)],
-          }
-          if (fateOf(resource) === 'erase') hospital.send(hospital.patient, 'charts', 'erase', args)
-          if (fateOf(resource) === 'withdraw')
-            hospital.send(hospital.hospital, 'charts', 'withdraw', { ...args, reason: 'duplicate' })
-        }
-        const allButFlag = () =>
-          hospital.log.chart.entries.map((one) => [
-            one.version,
-            one.state,
-            flagsOf(one) | SUMMARY_BIT,
-            tagsOf(one).map(toHex),
-          ])
-        const before = allButFlag()
-        if (!isFollowing) assert.ok(await hospital.complete())
-        assert.deepEqual(allButFlag(), before)
-        assert.deepEqual(
-          hospital.openIds,
-          idsOf([...RELATED, ...ALONE.filter((one) => fateOf(one) === 'N')]),
-        )
-      },
-    )
+        if (fateOf(resource) === 'erase') hospital.send(hospital.patient, 'charts', 'erase', args)
+        if (fateOf(resource) === 'withdraw')
+          hospital.send(hospital.hospital, 'charts', 'withdraw', { ...args, reason: 'duplicate' })
+      }
+      const allButFlag = () =>
+        hospital.log.chart.entries.map((one) => [
+          one.version,
+          one.state,
+          flagsOf(one) | SUMMARY_BIT,
+          tagsOf(one).map(toHex),
+        ])
+      const before = allButFlag()
+      if (!isFollowing) assert.ok(await hospital.complete())
+      assert.deepEqual(allButFlag(), before)
+      assert.deepEqual(
+        hospital.openIds,
+        idsOf([...RELATED, ...ALONE.filter((one) => fateOf(one) === 'N')]),
+      )
+    })
     await t.resolves(fc.assert(property, { seed: 117, numRuns: 20 }))
   },
 )

@@ -1,5 +1,5 @@
 // Which value of a chart the hospital attests.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { findFact } from '../../add-ons/record-proofs/custodian/find-fact.ts'
 import { KNOWN_TESTS, parseStatement } from '../../client/portal/statement-words.ts'
@@ -178,7 +178,7 @@ t.test('under whichever codes and units results come, the newest decides', async
     const range = `between ${value - 0.25} and ${value + 0.25}`
     return verdict(`${test.name} ${range} ${test.unit}`, resources) === true
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 31, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 31, numRuns: 300 }))
 })
 
 t.test('a vaccination must be completed, with a listed product', async (t) => {

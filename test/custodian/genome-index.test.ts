@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { GenomeIndex } from '../../add-ons/genomics/custodian/genome-index.ts'
 import { parseVariant } from '../../add-ons/studies/datasets/variant.ts'
@@ -86,7 +86,7 @@ t.test('a count that normalising may have changed gets new noise', async (t) => 
 
 t.test("an allele's changes turn REF into ALT, and each is found", async (t) => {
   const bases = fc.stringMatching(/^[ACG]{1,8}$/)
-  const property = fc.asyncProperty(bases, bases, async (ref, alt) => {
+  const property = fc.property(bases, bases, async (ref, alt) => {
     fc.pre(ref !== alt)
     const { parts, isComplete } = changesOf(trimAllele(0, ref, alt))
     const index = await indexOf(`1 1 ${ref} ${alt} 0/1`)

@@ -1,6 +1,6 @@
 // A keeper's answer equals a ranking of the permitted records alone.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readChart } from '../../contracts/charts/read.ts'
 import { isCandidate } from '../../custodian/candidates/facts.ts'
@@ -111,7 +111,7 @@ t.test('the answer is that of the records which the ledger opens', async (t) => 
     }
   }
   const steps = fc.array(step, { minLength: 16, maxLength: 16 })
-  await fc.assert(fc.asyncProperty(steps, play), { seed: 95, numRuns: 8 })
+  await fc.assert(fc.property(steps, play), { seed: 95, numRuns: 8 })
   t.ok(
     Object.values(seen).every((count) => count > 5),
     JSON.stringify(seen),

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { deepEqual } from 'node:assert/strict'
 import t from 'tap'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
@@ -129,9 +129,7 @@ t.test('in any order, and in a preview, levels are those of the model', async (t
     const blocks = levelBlocks(id(9), graph.closedTerms())
     deepEqual(levelsInBlocks(id(9), blocks, names), passed(graph))
   })
-  t.doesNotThrow(() =>
-    fc.assert(property, { seed: 39, numRuns: bySize({ usual: 150, full: 500 }) }),
-  )
+  await t.resolves(fc.assert(property, { seed: 39, numRuns: bySize({ usual: 150, full: 500 }) }))
 })
 
 async function open(t, directory = shortFolder(t)) {
@@ -295,7 +293,7 @@ t.test('merged accounts give the levels that one account would', async (t) => {
     level: fc.constantFrom('', '', '', 'R', 'V'),
   })
   const levelsOf = (graph) => graph.needs(null).map((each) => `${each.resource.name} ${each.level}`)
-  const property = fc.asyncProperty(fc.array(row, { minLength: 6, maxLength: 6 }), async (rows) => {
+  const property = fc.property(fc.array(row, { minLength: 6, maxLength: 6 }), async (rows) => {
     const accounts = [0, 1, 2].map(() => randomBytes(32))
     const all = []
     for (const [n, { account, cites, level, isErased }] of rows.entries()) {

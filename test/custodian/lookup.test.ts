@@ -1,7 +1,7 @@
 // A lookup agrees with its files after failed writes, restarts, restores and interrupted builds.
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { IndexedFiles } from '../../custodian/lookup/indexed-files.ts'
 import { EncryptedFiles } from '../../storage/encrypted-files.ts'
@@ -49,7 +49,7 @@ t.test('it finds what the files hold, wherever a change was cut off', async (t) 
   const model = new Map()
   const found = []
   const expected = []
-  for (const [id, value, failing, dice] of fc.sample(step, { seed: 45, numRuns: 80 })) {
+  for (const [id, value, failing, dice] of await fc.sample(step, { seed: 45, numRuns: 80 })) {
     fault = failing
     await Promise.allSettled([value ? store.put(bytes(id), bytes(value)) : store.delete(bytes(id))])
     if (fault !== 'before') model.set(id, value)

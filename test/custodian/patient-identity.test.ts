@@ -1,5 +1,5 @@
 // The rules that tell another person from another spelling of the same one.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   compareIdentities,
@@ -103,29 +103,34 @@ const person = fc
   .map(toIdentity)
 
 t.test('properties', async (t) => {
-  const holds = (name, ...args) => t.doesNotThrow(() => fc.assert(fc.property(...args), RUNS), name)
+  const holds = (name, ...args) => t.resolves(fc.assert(fc.property(...args), RUNS), name)
   const agree = (a, b) => compareIdentities(a, b).differing.length === 0
 
-  holds('nobody contradicts an empty account', person, (a) => agree(NO_IDENTITY, a))
-  holds('the order of two imports does not matter', person, person, (a, b) => {
+  await holds('nobody contradicts an empty account', person, (a) => agree(NO_IDENTITY, a))
+  await holds('the order of two imports does not matter', person, person, (a, b) => {
     return `${compareIdentities(a, b).differing}` === `${compareIdentities(b, a).differing}`
   })
-  holds('after a confirmation both pass', person, person, (a, b) => {
+  await holds('after a confirmation both pass', person, person, (a, b) => {
     const merged = mergeIdentities(a, b)
     return agree(merged, a) && agree(merged, b)
   })
-  holds('case, accents, precision and an added name change nothing', person, word, (a, added) => {
-    const respelled = toIdentity({
-      ...a,
-      identifiers: a.identifiers.map(({ system, value }) => mrn(value.toUpperCase(), system)),
-      names: a.names.map((name) =>
-        `${added} ${name.replace(/[aeiou]/g, '$&\u0301')}`.toUpperCase(),
-      ),
-      birthDates: a.birthDates.map((date) => date.slice(0, 4)),
-    })
-    return agree(a, respelled)
-  })
-  holds('another year of birth is always refused', person, person, (a, b) => {
+  await holds(
+    'case, accents, precision and an added name change nothing',
+    person,
+    word,
+    (a, added) => {
+      const respelled = toIdentity({
+        ...a,
+        identifiers: a.identifiers.map(({ system, value }) => mrn(value.toUpperCase(), system)),
+        names: a.names.map((name) =>
+          `${added} ${name.replace(/[aeiou]/g, '$&\u0301')}`.toUpperCase(),
+        ),
+        birthDates: a.birthDates.map((date) => date.slice(0, 4)),
+      })
+      return agree(a, respelled)
+    },
+  )
+  await holds('another year of birth is always refused', person, person, (a, b) => {
     const { differing } = compareIdentities(
       { ...a, birthDates: ['1970-01-02'] },
       { ...b, birthDates: ['1999'] },
@@ -136,7 +141,7 @@ t.test('properties', async (t) => {
     fc.string({ unit: 'binary' }),
     fc.constantFrom('\ud800', '\ufeffa', `a${'😀'.repeat(600)}`),
   )
-  holds('any text fits the schema', few(anyText), (texts) => {
+  await holds('any text fits the schema', few(anyText), (texts) => {
     const identity = toIdentity({ names: texts, identifiers: texts.map((one) => mrn(one, one)) })
     return agree(identity, decode(identitySchema, encode(identitySchema, identity)))
   })

@@ -1,6 +1,6 @@
 // Concurrent writes share their calls to the custodian, and each keeps its own outcome.
 import { deepEqual, equal } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { labelsOf } from '../../custodian-api/labels/items.ts'
 import { CustodianLink } from '../../custodian-api/link.ts'
@@ -150,5 +150,5 @@ t.test('a write is settled exactly if finishing it would leave nothing to do', a
       equal(isSettled, state.unsaved.size === 0 && state.graph.needs(null).length === 0)
     }
   })
-  fc.assert(holds, { seed: 124, numRuns: 200 })
+  await fc.assert(holds, { seed: 124, numRuns: 200 })
 })

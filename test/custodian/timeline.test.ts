@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { valueTerm, WORKLISTS } from '../../custodian-api/messages/timeline.ts'
 import { TimelineStore } from '../../custodian/timeline/timeline-store.ts'
@@ -201,7 +201,7 @@ t.test('no version is missed or repeated, as of any time', async (t) => {
     'check',
   ]
   const steps = fc.array(fc.tuple(fc.constantFrom(...names), fc.nat(63)), { minLength: 15 })
-  const property = fc.asyncProperty(steps, fc.nat(63), async (list, last) => {
+  const property = fc.property(steps, fc.nat(63), async (list, last) => {
     scene.clear()
     for (const [name, n] of list) await scene[name](n)
     await Promise.all([scene.check(last), scene.check(2)])
@@ -306,7 +306,7 @@ t.test('a date that passes the filters has a term of their clause', async (t) =>
     .tuple(fc.constantFrom(...Object.keys(DATE_PREFIXES)), date)
     .map((parts) => parts.join(''))
   const few = (each) => fc.array(each, { minLength: 1, maxLength: 2 })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     date,
     date,
     fc.nat(4),

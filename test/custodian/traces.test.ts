@@ -1,6 +1,6 @@
 // The traces in a custodian's index: what they cover, and that stored ones stay true.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { chooseEvidence } from '../../clinical/evidence/evidence.ts'
 import { choosePage } from '../../clinical/evidence/page.ts'
@@ -138,7 +138,7 @@ t.test('a page is that of the permitted records alone, and takes few verdicts', 
     if (judged.length < all.length / 2) seen.unjudged++
   }
   const records = fc.array(record, { minLength: 12, maxLength: 30, size: 'max' })
-  await fc.assert(fc.asyncProperty(records, asked, compare), { seed: 95, numRuns: 200 })
+  await fc.assert(fc.property(records, asked, compare), { seed: 95, numRuns: 200 })
   t.ok(seen.withheld > 40 && seen.unjudged > 40, JSON.stringify(seen))
 })
 

@@ -1,6 +1,6 @@
 // The signed format of a batch, and proofs of single points.
 import { createHash, createPublicKey, verify } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   isBatchSigned,
@@ -52,7 +52,7 @@ t.test('the signed bytes are those that docs/add-ons/devices.md states', async (
     const message = Buffer.concat([...head, ...body, Buffer.from(measure)])
     return verify(null, message, publicKey, hex(signature))
   }
-  t.doesNotThrow(() => fc.assert(fc.property(points, holds), RUNS))
+  await t.resolves(fc.assert(fc.property(points, holds), RUNS))
 })
 
 t.test('any point is provable, and its proof holds no secret of the others', async (t) => {
@@ -63,7 +63,7 @@ t.test('any point is provable, and its proof holds no secret of the others', asy
     const proven = JSON.stringify(verifyPointProof(JSON.parse(text)).point)
     return proven === JSON.stringify(given[index]) && !text.includes(batch.seed) && !/Zo/.test(text)
   }
-  t.doesNotThrow(() => fc.assert(fc.property(points, fc.nat(), holds), RUNS))
+  await t.resolves(fc.assert(fc.property(points, fc.nat(), holds), RUNS))
 })
 
 t.test('a change to any field of a proof or batch is noticed', async (t) => {

@@ -1,6 +1,6 @@
 // A wearable's time counts once: overlapping exports, in any order and any time zone.
 import { deepStrictEqual, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { mergeBatches, sumOf } from '../../add-ons/devices/client/series.ts'
 import { appleExport, appleRecord, readWearable } from '../helpers/inputs/wearable-files.ts'
@@ -41,7 +41,7 @@ t.test('each day has the steps of the newest export that holds it', async (t) =>
     minLength: 1,
     maxLength: 4,
   })
-  const property = fc.asyncProperty(exports, async (given) => {
+  const property = fc.property(exports, async (given) => {
     const daysOf = ({ last, steps }) => steps.map((count, back) => [last - back, count])
     const newest = new Map(given.toSorted((a, b) => a.last - b.last).flatMap(daysOf))
     const lists = []
@@ -70,7 +70,7 @@ t.test('of two exports of one day, the later has the larger total, in any zone',
 t.test('nights and naps count once, although another zone moves them apart', async (t) => {
   const sleep = fc.record({ start: fc.nat(180), length: fc.integer({ min: 90, max: 500 }) })
   const part = fc.record({ from: fc.nat(3), to: fc.integer({ min: 4, max: 8 }), zone: zones })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(sleep, { minLength: 8, maxLength: 8 }),
     fc.array(part, { minLength: 2, maxLength: 3 }),
     async (nights, parts) => {
@@ -118,7 +118,7 @@ t.test(
   'time asleep is the time that the records cover, in the preview and the chart',
   async (t) => {
     const period = fc.tuple(fc.nat(40), fc.integer({ min: 1, max: 20 }))
-    const property = fc.asyncProperty(fc.array(period, { minLength: 1 }), async (periods) => {
+    const property = fc.property(fc.array(period, { minLength: 1 }), async (periods) => {
       const date = (minute) => `${text(FIRST_DAY + minute * MINUTE)}:00 +0000`
       const content = appleExport(
         ...periods.map(([start, length]) =>
@@ -156,5 +156,5 @@ t.test('no two periods overlap, the order is irrelevant, and a lone one stays', 
     ok(lone.every((each) => points.includes(each)))
   }
   const lists = fc.array(fc.array(point, { maxLength: 5 }), { minLength: 1, maxLength: 4 })
-  t.doesNotThrow(() => fc.assert(fc.property(lists, holds), { ...RUNS, numRuns: 500 }))
+  await t.resolves(fc.assert(fc.property(lists, holds), { ...RUNS, numRuns: 500 }))
 })

@@ -1,7 +1,7 @@
 // Stored series: their encoding as FHIR, and what a reader makes of them.
 import { isDeepStrictEqual } from 'node:util'
 import { inflateSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseDeviceEntry } from '../../add-ons/devices/client/entries.ts'
 import {
@@ -36,7 +36,7 @@ t.test('batches come back from an Observation exactly', async (t) => {
   const lists = fc.array(pointsWithin(2 ** 41, fc.double({ min: 0, max: 2e6, noNaN: true })), {
     minLength: 1,
   })
-  const property = fc.asyncProperty(lists, async (given) => {
+  const property = fc.property(lists, async (given) => {
     const batches = given.map((points) => batch(points))
     const entry = await parseDeviceEntry((await seriesObservation(about, batches, NONE)).bytes)
     return isDeepStrictEqual(entry.batches, batches)
@@ -63,7 +63,7 @@ t.test('any order, division and repetition gives the same series', async (t) => 
     return isDeepStrictEqual(merged, expected)
   }
   const picks = fc.array(fc.array(fc.nat()))
-  t.doesNotThrow(() => fc.assert(fc.property(pointsWithin(9, fc.nat(2)), picks, holds), RUNS))
+  await t.resolves(fc.assert(fc.property(pointsWithin(9, fc.nat(2)), picks, holds), RUNS))
 })
 
 t.test('sources and devices stay apart, and a day has one total', async (t) => {
@@ -105,7 +105,7 @@ t.test('downsampling keeps the order and the extremes', async (t) => {
     return kept.length <= max && isOrdered && has(Math.min(...values)) && has(Math.max(...values))
   }
   const values = fc.array(fc.nat(50), { minLength: 1, maxLength: 200, size: 'max' })
-  t.doesNotThrow(() => fc.assert(fc.property(values, fc.integer({ min: 2, max: 30 }), holds), RUNS))
+  await t.resolves(fc.assert(fc.property(values, fc.integer({ min: 2, max: 30 }), holds), RUNS))
 })
 
 /** The labeller closes what it cannot read, so it gets the series without its compression. */

@@ -1,5 +1,5 @@
 // The gateway's spool, and its rules for flushes and alerts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Owners } from '../../add-ons/devices/gateway/owners.ts'
 import { applyRule, DEVICE_LIMITS, divideSpool } from '../../add-ons/devices/gateway/rules.ts'
@@ -35,7 +35,7 @@ t.test('a million points in a day take fewer than 100 transactions', async (t) =
     return simulate(minutes, arrivals).entries < 100
   }
   const shape = [fc.integer({ min: 100, max: 10_000 }), fc.integer({ min: 1, max: 1440 })]
-  t.doesNotThrow(() => fc.assert(fc.property(...shape, holds), RUNS))
+  await t.resolves(fc.assert(fc.property(...shape, holds), RUNS))
 })
 
 t.test('a device that sends all day is stored twice a day, and a rare one soon', async (t) => {

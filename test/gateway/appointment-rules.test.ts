@@ -1,6 +1,6 @@
 // When a child's age changes an appointment, and when two names count as one person.
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { birthdayMs } from '../../client/portal/representatives.ts'
 import {
@@ -31,7 +31,7 @@ t.test('both changes come before the birthday, and not much earlier', async (t) 
       return fallDays >= 7 && fallDays < 372 && endDays >= 7 && endDays < 187
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed }))
+  await t.resolves(fc.assert(property, { seed }))
   t.equal(birthdayMs('2020-02-29', 1), Date.parse('2021-03-01'))
   t.equal(birthdayMs('2020', 12), Date.parse('2032-01-01'))
 })
@@ -54,7 +54,7 @@ t.test(
         lowerAtMs <= birthdayMs('2020-02-29', 12) - 7 * DAY_MS && endDays >= 7 && endDays <= 187
       )
     })
-    for (const property of [keeps, bounds]) t.doesNotThrow(() => fc.assert(property, { seed }))
+    for (const property of [keeps, bounds]) await t.resolves(fc.assert(property, { seed }))
   },
 )
 
@@ -99,7 +99,7 @@ t.test(
         t.same(limits, goesOn ? { lowerAtMs: 0, endMs: Infinity } : limitsWith({}, age))
       },
     )
-    fc.assert(property, { seed })
+    await fc.assert(property, { seed })
   },
 )
 

@@ -1,5 +1,5 @@
 // A gateway believes that it has left only by proof, and names a successor only by enough members' word.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { agreedKeeper, hasLeft, keeperIn } from '../../gateway/core/find-departure.ts'
 import { faultyMax } from '../../primitives/member-set.ts'
@@ -51,5 +51,5 @@ t.test('the members that may lie cannot name a keeper, nor hide the true one', a
       return JSON.stringify(agreedKeeper(answers, count)) === JSON.stringify(expected)
     },
   )
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })

@@ -1,7 +1,7 @@
 // The job table against a model, through generated starts, ends, cancellations, expiries and crashes.
 import assert from 'node:assert/strict'
 import { setImmediate as settled } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Fastify from 'fastify'
 import t from 'tap'
 import { GatewayContext } from '../../gateway/core/context.ts'
@@ -173,7 +173,7 @@ t.test('what a caller has seen of a job holds after any crash, and no data is le
     }
   }
   const steps = fc.array(STEP, { minLength: 20, maxLength: 40 })
-  await fc.assert(fc.asyncProperty(steps, play), { seed: SEED, numRuns: 80 })
+  await fc.assert(fc.property(steps, play), { seed: SEED, numRuns: 80 })
   t.same([...seen].sort(), ['BAD', 'KEPT', 'OK', 'RUNNING', 'too many restarts'])
 })
 

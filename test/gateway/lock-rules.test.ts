@@ -1,5 +1,5 @@
 // The rules by which an acting account follows its possible owners' locks and recoveries.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { followOwners, keptMark } from '../../gateway/portal/recovery/lock-rules.ts'
 
@@ -134,7 +134,10 @@ t.test('no order of steps and crashes leaves a lost phone open', async (t) => {
   const kinds = ['lock', 'unlock', 'ask', 'recover', 'settle', 'settle', 'crash']
   const step = fc.tuple(fc.constantFrom(...kinds), fc.nat(1), fc.nat(3))
   const faults = []
-  for (const steps of fc.sample(fc.array(step, { minLength: 14 }), { seed: SEED, numRuns: 500 })) {
+  for (const steps of await fc.sample(fc.array(step, { minLength: 14 }), {
+    seed: SEED,
+    numRuns: 500,
+  })) {
     const world = scene()
     let wasRecovered = false
     let hasCrashed = false

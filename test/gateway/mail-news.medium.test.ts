@@ -1,5 +1,5 @@
 // The e-mail about news: the setting, the quiet day, and that warnings go first.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ServerPause } from '../../gateway/mail/server-pause.ts'
 import { DAY_MS } from '../../primitives/time.ts'
@@ -93,7 +93,10 @@ t.test('whatever fails, messages are a day apart, and no news is lost', SLOW, as
     arrives: fc.boolean(),
     restarts: fc.boolean(),
   })
-  for (const { mode, hours, arrives, restarts } of fc.sample(step, { seed: SEED, numRuns: 60 })) {
+  for (const { mode, hours, arrives, restarts } of await fc.sample(step, {
+    seed: SEED,
+    numRuns: 60,
+  })) {
     server.mode = mode
     if (arrives) await world.arrive('ana')
     if (restarts) world.restart()

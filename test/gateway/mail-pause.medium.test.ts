@@ -1,7 +1,7 @@
 // How often the queue tries an SMTP server that refuses. The clock is set by hand.
 import { utimesSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ServerPause } from '../../gateway/mail/server-pause.ts'
 import { testDirectory } from '../helpers/directory.ts'
@@ -53,7 +53,7 @@ async function queueFor(gateway, accounts) {
 t.test('no restarts and outages bring ten refused sign-ins into a day', SLOW, async (t) => {
   const clock = stopClock(t)
   const step = fc.record({ restarts: fc.boolean(), isDown: fc.boolean() })
-  const runs = fc.sample(fc.array(step, { minLength: 1 }), { seed: SEED, numRuns: 5 })
+  const runs = await fc.sample(fc.array(step, { minLength: 1 }), { seed: SEED, numRuns: 5 })
   for (const steps of runs) {
     const { start, passwordFile } = scene(t)
     const endMs = clock.nowMs + 24 * HOUR_MS

@@ -1,7 +1,7 @@
 // Addresses, their codes and limits, and who is told of an event.
 import { cpSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import addressparser from 'nodemailer/lib/addressparser'
 import t from 'tap'
 import { parseMailAddress } from '../../client/portal/mail-terms.ts'
@@ -49,9 +49,9 @@ t.test('an accepted address is exactly one mailbox', async (t) => {
   ])
     t.equal(parseMailAddress(typed), undefined, JSON.stringify(typed))
   const noise = fc.string({ unit: fc.constantFrom(...'a.+@,;:<>()"\\ \r\n\0é/'), maxLength: 2 })
-  const accepted = fc
-    .sample(fc.tuple(noise, noise, noise), { seed: SEED, numRuns: 3_000 })
-    .flatMap(([a, b, c]) => parseMailAddress(`${a}x${b}@mail${c}.example`) ?? [])
+  const accepted = (
+    await fc.sample(fc.tuple(noise, noise, noise), { seed: SEED, numRuns: 3_000 })
+  ).flatMap(([a, b, c]) => parseMailAddress(`${a}x${b}@mail${c}.example`) ?? [])
   t.ok(accepted.length > 100)
   t.strictSame(
     accepted.map((address) => addressparser(address)),

@@ -1,6 +1,6 @@
 // The batches in which a leaving member's gateway passes its patients' data to the successor's.
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { openBatch, sealBatch } from '../../gateway/portal/parcels/parcel.ts'
 import { createSealKeyPair } from '../../privacy/seal.ts'
@@ -29,7 +29,7 @@ t.test('a batch opens only with its key, for its proposal, and unaltered', async
   await t.rejects(openBatch({ ...CONTEXT, proposal: 'cd'.repeat(32) }, keys, sealed), BAD)
   for (const damaged of ['', '!', sealed.slice(4)])
     await t.rejects(openBatch(CONTEXT, keys, damaged), BAD)
-  const keepsNames = fc.asyncProperty(fc.string({ unit: 'grapheme' }), async (name) => {
+  const keepsNames = fc.property(fc.string({ unit: 'grapheme' }), async (name) => {
     const [{ own }] = await pass([parcelOf({ name })])
     return own.names[0].name === name
   })
@@ -40,7 +40,7 @@ t.test('it carries nothing but the known fields in their forms', async (t) => {
   const parcel = parcelOf()
   t.strictSame(await pass([{ ...parcel, own: { ...parcel.own, more: 1 } }]), [parcel])
   await t.rejects(pass([parcelOf({ address: 'ada@mail.example\r\nBcc: x@mail.example' })]), BAD)
-  const refusesOthers = fc.asyncProperty(fc.jsonValue(), (own) =>
+  const refusesOthers = fc.property(fc.jsonValue(), (own) =>
     pass([{ ...parcel, own }]).then(
       () => false,
       ({ code }) => code === BAD.code,

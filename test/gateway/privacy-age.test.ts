@@ -1,5 +1,5 @@
 // Who is too young for keys of their own, also if the birth date on file is only a year or a month.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { mayBeYoungerThan } from '../../gateway/portal/invitations/privacy-age.ts'
 
@@ -41,5 +41,5 @@ t.test('leaving out the day or the month never makes a child older', async (t) =
       return (!byDay || byMonth) && (!byMonth || byYear)
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: SEED, numRuns: 1000 }))
+  await t.resolves(fc.assert(property, { seed: SEED, numRuns: 1000 }))
 })

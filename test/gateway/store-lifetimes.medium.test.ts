@@ -1,7 +1,7 @@
 // Erasure and expiry in the stores of all features, on a chain in memory whose state stands in for proofs.
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import Fastify from 'fastify'
 import t from 'tap'
 import { loadGatewayConfig } from '../../gateway/config/config.ts'
@@ -264,7 +264,7 @@ t.test('copies of what is erased go after late writes, restarts and restores', S
     'restore a store',
   ]
   const step = fc.tuple(fc.constantFrom(...kinds), fc.nat(2), fc.constantFrom('a', 'b'))
-  for (const steps of fc.sample(fc.array(step, { minLength: 25, maxLength: 25 }), {
+  for (const steps of await fc.sample(fc.array(step, { minLength: 25, maxLength: 25 }), {
     seed: SEED,
     numRuns: 6,
   })) {

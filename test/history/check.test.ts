@@ -1,6 +1,6 @@
 // Goal: the checker says what linearizability means, whatever way its search takes. Method: small histories drawn at random are compared with the definition itself (try every order);
 // hand-made ones show each kind of operation; limits end a search that would be long.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { checkHistory, limitsOf } from './check.ts'
 import { keyValue, register } from './models.ts'
@@ -92,7 +92,7 @@ const drawn = fc.oneof(
 t.test('the search agrees with the definition on histories drawn at random', async (t) => {
   const seen = { true: 0, false: 0 }
   const places = fc.uniqueArray(fc.integer({ min: 0, max: 200 }), { minLength: 14, maxLength: 14 })
-  fc.assert(fc.property(fc.array(drawn, { minLength: 2, maxLength: 7 }), places, (parts, at) => {
+  await fc.assert(fc.property(fc.array(drawn, { minLength: 2, maxLength: 7 }), places, (parts, at) => {
     const operations = parts.map(({ request, outcome }, i) => operation(request, outcome, [Math.min(at[2 * i]!, at[2 * i + 1]!), Math.max(at[2 * i]!, at[2 * i + 1]!)])).sort((a, b) => a.call - b.call)
     const expected = isLinearizable(operations, register, register.initial)
     seen[`${expected}`]++

@@ -1,7 +1,7 @@
 import { closeSync, mkdirSync, mkdtempSync, openSync, readdirSync, readFileSync } from 'node:fs'
 import { renameSync, rmdirSync, statSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { LogRotation } from '../../host/log-rotation.ts'
 
@@ -38,7 +38,7 @@ t.test('the newest four files are kept, private, and without a gap', async (t) =
     const isPrivate = files().every((path) => (statSync(path).mode & 0o077) === 0)
     return isPrivate && files().map(read).join() === expected.slice(0, 4).join()
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
 })
 
 const FULL = `${'x'.repeat(20)}\n`

@@ -1,6 +1,6 @@
 // Goal: what goes into the scratch store comes back the same, and no file shows it.
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ScratchStore } from '../../host/scratch-store.ts'
 
@@ -15,7 +15,7 @@ t.test('any parts are read back in any order, from memory and from disk', async 
     store.close()
     return isSame
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 3, numRuns: 100 }))
 })
 
 t.test(

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { getEventListeners } from 'node:events'
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises'
 import { inspect } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Changes } from '../../host/changes.ts'
 import { pauseAfter, Tasks } from '../../host/tasks.ts'
@@ -145,9 +145,7 @@ async function play(script) {
 }
 
 t.test('in any order of starts, failures and stops, the rules of the owner hold', async (t) => {
-  const property = fc.asyncProperty(steps, async (script) =>
-    assert.deepEqual(await play(script), []),
-  )
+  const property = fc.property(steps, async (script) => assert.deepEqual(await play(script), []))
   await t.resolves(
     fc.assert(property, { seed: Number(process.env.STELE_TEST_SEED ?? 1), numRuns: 150 }),
   )

@@ -1,6 +1,6 @@
 // The retry loop of all writes ends, and repeats only what its caller can work out again.
 import { equal, rejects } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Outdated, Overtaken, untilStored } from '../../institution/writes/chart-writes.ts'
 
@@ -13,7 +13,7 @@ function failing(errorOf: (attempt: number) => Error, kind?: typeof Overtaken) {
 
 t.test('a writer gives up a minute after its chart last grew', async () => {
   const cause = new Error('the holders are away')
-  const holds = fc.asyncProperty(fc.nat(40), async (rowsMax) => {
+  const holds = fc.property(fc.nat(40), async (rowsMax) => {
     const { made, done } = failing((attempt) =>
       Object.assign(new Outdated('', { cause }), { rows: Math.min(attempt, rowsMax) }),
     )

@@ -1,5 +1,5 @@
 // What a proposal says about the patients of the member that it removes.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { departureWarnings } from '../../institution/core/departure-effects.ts'
 
@@ -31,7 +31,7 @@ t.test('a loss has a number unless the handover is known to work', async (t) => 
     const hasLoss = new RegExp(`${count} patient[a-z ]* would lose the way in`).test(said)
     return hasLoss === !isSafe && said.includes('health links, connected applications')
   })
-  t.doesNotThrow(() => fc.assert(property, { seed, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed, numRuns: 500 }))
 })
 
 t.test('it names the cause, and says nothing of a member without patients', async (t) => {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { linesOf } from '../../gateway/fhir/import/lines.ts'
 import { resourceSelector } from '../../institution/identity/import-routing.ts'
@@ -133,10 +133,10 @@ function worldOf(draws, world) {
 t.test('the parts of an export give the charts and labels of the whole', async (t) => {
   const draw = fc.tuple(fc.constantFrom(...TYPES), fc.nat(4), fc.nat(7), fc.nat(13), fc.nat(5))
   const numRuns = bySize({ usual: 80, full: 1200 })
-  const worlds = fc.sample(fc.array(draw, { minLength: 14, maxLength: 14 }), {
+  const worlds = await fc.sample(fc.array(draw, { minLength: 14, maxLength: 14 }), {
     seed: 45,
     numRuns,
-    unbiased: true,
+    plugins: [fc.unbiased()],
   })
   const all = worlds.flatMap(worldOf).sort((a, b) => a.resourceType.localeCompare(b.resourceType))
   const files = [fileOf('all.ndjson', () => all.map(lineOf))]

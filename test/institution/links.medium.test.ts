@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseDescriptor } from '../../client/packs/descriptor.ts'
 import { divideEntries } from '../../client/packs/plan-packs.ts'
@@ -228,9 +228,7 @@ t.test('what goes with erased records is withheld, and stays out when sent again
     ['relative', ['zinc']],
     ['absolute', ['visit']],
   ]
-  await t.resolves(
-    fc.assert(fc.asyncProperty(styles, sets, check), { seed: 58, numRuns: 24, examples }),
-  )
+  await t.resolves(fc.assert(fc.property(styles, sets, check), { seed: 58, numRuns: 24, examples }))
 })
 
 t.test('a file and its letter may come in two inputs, in either order', async (t) => {
@@ -303,7 +301,7 @@ t.test('linking later gives the decisions of linking at the import', async (t) =
     await linked.link()
     assert.equal(linked.revision, revision, 'what came with links is left alone')
   }
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(...Object.keys(STYLES)),
     fc.subarray(['file', 'drug', 'salt', 'second']),
     fc.boolean(),

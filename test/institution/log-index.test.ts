@@ -1,6 +1,6 @@
 // What a write learns from a cached log, whose packs stay encoded, equals what the whole log says.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { followWith, sizeLogCache } from '../../client/charts/log-cache.ts'
 import { compactRow, hasTagAt } from '../../client/charts/outlined-rows.ts'
@@ -83,7 +83,7 @@ t.test('an outlined row equals the decoded one, and damaged bytes fail alike', a
         )
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { ...SEEDED, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { ...SEEDED, numRuns: 60 }))
 })
 
 const placeOf = ({ position, slot, version, state }) => `${position} ${slot} ${version} ${state}`
@@ -103,7 +103,7 @@ function questionsOf(log, tag) {
 t.test('a write gets the same answers from a cached, an evicted and a whole log', async (t) => {
   const kind = fc.constantFrom('pack', 'pack', 'pack', 'relabel', 'withdrawal', 'erasure')
   const steps = fc.array(fc.tuple(kind, anyLabels), { maxLength: 10 })
-  const property = fc.asyncProperty(steps, async (steps) => {
+  const property = fc.property(steps, async (steps) => {
     const rows = []
     const encoded = []
     const keeping = {}
@@ -156,5 +156,5 @@ t.test('the table of tags equals a map of lists, however it grows', async (t) =>
     for (let n = 0; n <= 700; n++)
       assert.deepEqual(table.valuesOf(itemOf(n), after), expected.get(n) ?? [])
   })
-  t.doesNotThrow(() => fc.assert(property, { ...SEEDED, numRuns: 20 }))
+  await t.resolves(fc.assert(property, { ...SEEDED, numRuns: 20 }))
 })

@@ -1,5 +1,5 @@
 // The rules by which an import plans packed versions and their labels, on a chart in memory.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { encodeDescriptor, parseDescriptor } from '../../client/packs/descriptor.ts'
 import { packLabelsOf } from '../../client/packs/plan-packs.ts'
@@ -164,7 +164,7 @@ t.test('whatever came before, a second import of the same export stores nothing'
     version.map(([level, text, day]) => `a ${level} ${text}${day}`),
     { minLength: 1, maxLength: 5 },
   )
-  const property = fc.asyncProperty(exports, async (list) => {
+  const property = fc.property(exports, async (list) => {
     const chart = new MemoryChart()
     await chart.inTurn(...list)
     return (await chart.import(list.at(-1))) === ''
@@ -422,7 +422,7 @@ t.test('descriptors and notes of other programs are read without an error', asyn
     const { codes, id = '' } = parseDescriptor(bytes)
     return Array.isArray(codes) && typeof id === 'string' && decodeNote(bytes) === undefined
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 22, numRuns: 200 }))
+  await t.resolves(fc.assert(property, { seed: 22, numRuns: 200 }))
 })
 
 t.test('an organization or a place is titled by its name, or else by its kind', async (t) => {

@@ -1,6 +1,6 @@
 // Which displays are taken out of a resource, and that a reader of the named record gets them back.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { fillNames } from '../../client/charts/record-names.ts'
 import { compileDirective } from '../../client/directives/choices.ts'
@@ -35,7 +35,7 @@ t.test('the name goes, and comes back with every other byte as it was', async (t
     assert.equal(filled(stored, display), text)
   }
   const inputs = [fc.string({ unit: 'grapheme' }), fc.jsonValue(), fc.nat(3)]
-  t.doesNotThrow(() => fc.assert(fc.property(...inputs, play), { seed: 145, numRuns: 200 }))
+  await t.resolves(fc.assert(fc.property(...inputs, play), { seed: 145, numRuns: 200 }))
 })
 
 t.test('translations, repeated members and escaped member names go too', async (t) => {

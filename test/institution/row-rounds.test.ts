@@ -1,7 +1,7 @@
 // Questions that share a call get their own answers, and none is older than its question.
 import assert from 'node:assert/strict'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { EarlyLogs } from '../../gateway/core/early-logs.ts'
 import { chartLock, WatchedLocks } from '../../gateway/core/locks.ts'
@@ -35,7 +35,7 @@ function fakeNode({ isOld = false } = {}) {
 
 t.test('every answer is its own, and is read after its question', async () => {
   const step = fc.tuple(fc.constantFrom(A, B, LONG_LOG, FOREIGN), fc.nat(3))
-  const property = fc.asyncProperty(fc.array(step), fc.boolean(), async (steps, isOld) => {
+  const property = fc.property(fc.array(step), fc.boolean(), async (steps, isOld) => {
     const { node, rounds } = fakeNode({ isOld })
     async function ask(id) {
       const height = ++node.height

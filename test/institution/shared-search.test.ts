@@ -1,6 +1,6 @@
 // Newcomers who share a search get what each would get alone.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { tellPatients } from '../../institution/enrolment/identity-elsewhere.ts'
 import { SharedSearch } from '../../institution/enrolment/shared-search.ts'
@@ -39,7 +39,7 @@ t.test('each gets her own matches, and no outage hides a death that was seen', a
     minLength: 1,
     maxLength: 3,
   })
-  const property = fc.asyncProperty(fc.array(kinds), fc.nat(4), async (drawn, working) => {
+  const property = fc.property(fc.array(kinds), fc.nat(4), async (drawn, working) => {
     const people = drawn.map((each, i) => each.map((kind, j) => `${kind} ${i} ${j}`))
     assert.deepEqual(await scene().find(people), people.map(matchesOf))
     const { asked, find } = scene(working)

@@ -1,5 +1,5 @@
 // Goal: what was closed stays out in whichever form it comes again, and nothing else does.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { NO_IDENTITY, toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import {
@@ -61,7 +61,7 @@ await t.test('a closed fact stays out in every disguise, and new care goes in', 
     isMerged: fc.boolean(),
   })
   const faults = []
-  for (const each of fc.sample(cases, { seed: SEED, numRuns: 250 })) {
+  for (const each of await fc.sample(cases, { seed: SEED, numRuns: 250 })) {
     const { type, date, closing, disguises, sender, isNumbered, isOld, isMerged } = each
     const world = newWorld()
     const first = world.newChart()

@@ -1,5 +1,5 @@
 // The C-CDA converter on small documents: XML forms, limits, meaning, labels and ids.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { convertCcda, looksLikeCcda } from '../../interop/ccda/convert.ts'
 import { CCDA_ERRORS } from '../../interop/ccda/errors.ts'
@@ -102,7 +102,7 @@ t.test('a damaged document gives valid FHIR or a typed error', async (t) => {
   const seen = new Set()
   const bytes = Buffer.from(EDGE_CASES)
   const splice = fc.tuple(fc.nat(bytes.length), fc.nat(40), fc.uint8Array({ maxLength: 3 }))
-  fc.assert(
+  await fc.assert(
     fc.property(splice, ([at, length, added]) => {
       seen.add(check(Buffer.concat([bytes.subarray(0, at), added, bytes.subarray(at + length)])))
     }),
@@ -125,7 +125,7 @@ t.test('a damaged document gives valid FHIR or a typed error', async (t) => {
     minLength: 1,
     maxLength: 6,
   })
-  fc.assert(
+  await fc.assert(
     fc.property(edits, (list) => {
       const changes = new Map(list)
       const counter = { at: 0 }

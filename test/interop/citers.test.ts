@@ -1,5 +1,5 @@
 // A level reaches the citers in the same chart or bundle, at a cost that is linear in the citations.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Citers } from '../../interop/fhir/citers.ts'
 import { CitationGraph } from '../../interop/fhir/import/spread.ts'
@@ -34,7 +34,7 @@ t.test('a local citation follows no row of another chart and bundle', async (t) 
         rows.reduce((bits, from) => (reaches(from, to) ? bits | from.level : bits), 0),
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 21, numRuns: 200 }))
+  await t.resolves(fc.assert(property, { seed: 21, numRuns: 200 }))
 })
 
 t.test('thousands of bundles that reuse one id are each visited a few times', async (t) => {

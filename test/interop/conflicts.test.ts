@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { findConflicts } from '../../interop/validation/conflicts.ts'
 
@@ -143,14 +143,14 @@ t.test('many copies give one conflict, not one for each pair', async (t) => {
 
 t.test('properties', async (t) => {
   const holds = <T>(name: string, input: fc.Arbitrary<T>, check: (value: T) => boolean) =>
-    t.doesNotThrow(() => fc.assert(fc.property(input, check), { seed: 26, numRuns: 300 }), name)
+    t.resolves(fc.assert(fc.property(input, check), { seed: 26, numRuns: 300 }), name)
 
   const dates = ['1980', '1981', '1980-05', '1980-06', '1980-05-17', '1980-05-18']
   const births = fc.array(
     fc.record({ date: fc.constantFrom(...dates), source: fc.constantFrom('A', 'B') }),
     { maxLength: 4 },
   )
-  holds('birth dates conflict if a pair from two sources does', births, (all) => {
+  await holds('birth dates conflict if a pair from two sources does', births, (all) => {
     const expected = all.some((a) =>
       all.some(
         (b) => a.source !== b.source && !a.date.startsWith(b.date) && !b.date.startsWith(a.date),
@@ -165,14 +165,18 @@ t.test('properties', async (t) => {
   })
 
   const known = fc.constantFrom(...Object.values(PAIRS).flatMap(([a, b]) => [a, b] as object[]))
-  holds('the order does not change what is found', fc.array(known, { maxLength: 12 }), (all) => {
-    const kinds = (resources: ReturnType<typeof sourced>) =>
-      findConflicts(resources)
-        .map(({ kind }) => kind)
-        .sort()
-        .join()
-    return kinds(sourced(...all)) === kinds(sourced(...all).reverse())
-  })
+  await holds(
+    'the order does not change what is found',
+    fc.array(known, { maxLength: 12 }),
+    (all) => {
+      const kinds = (resources: ReturnType<typeof sourced>) =>
+        findConflicts(resources)
+          .map(({ kind }) => kind)
+          .sort()
+          .join()
+      return kinds(sourced(...all)) === kinds(sourced(...all).reverse())
+    },
+  )
 
   const key = fc.constantFrom(
     'code',
@@ -183,7 +187,7 @@ t.test('properties', async (t) => {
     'category',
   )
   const broken = fc.tuple(known, key, fc.jsonValue()).map(([json, k, v]) => ({ ...json, [k]: v }))
-  holds('malformed resources are tolerated', fc.oneof(broken, fc.jsonValue()), (json) =>
+  await holds('malformed resources are tolerated', fc.oneof(broken, fc.jsonValue()), (json) =>
     findConflicts(sourced(json, json)).every(({ kind }) => kind === 'duplicate'),
   )
 })

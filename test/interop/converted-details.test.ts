@@ -1,7 +1,7 @@
 // Goal: the converters chart what US Core applications look for, and records keep their identity.
 // released-forms.test.ts checks that identity for every field, and for each release.
 import { hash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { identityForm } from '../../interop/updates/identity-form.ts'
@@ -81,7 +81,7 @@ t.test(
   `an undated weight has the time of its first event, in any order (seed ${SEED})`,
   async (t) => {
     const histories = fc.array(fc.integer({ min: 10, max: 20 }), { minLength: 1, maxLength: 5 })
-    for (const hours of fc.sample(histories, { seed: SEED, numRuns: 12 })) {
+    for (const hours of await fc.sample(histories, { seed: SEED, numRuns: 12 })) {
       const chart = new MemoryChart([{ snapshots: hours[0] % 2 === 0 }])
       await chart.send(...hours.map((hour) => adt('A08', hour, {}, weight())))
       t.same(
@@ -134,7 +134,10 @@ const weightsIn = (chart: MemoryChart) =>
 
 t.test(`each change of an undated weight is charted once (seed ${SEED})`, async (t) => {
   const histories = fc.array(fc.constantFrom(70, 80, 90), { minLength: 3, maxLength: 7 })
-  for (const amounts of [[70, 80, 70], ...fc.sample(histories, { seed: SEED, numRuns: 8 })]) {
+  for (const amounts of [
+    [70, 80, 70],
+    ...(await fc.sample(histories, { seed: SEED, numRuns: 8 })),
+  ]) {
     const messages = amounts.map((amount, hour) => weighed(hour, [amount]))
     const restamped = amounts.map((amount, hour) => weighed(hour, [amount], 20))
     const changes = amounts.filter((amount, hour) => amount !== amounts[hour - 1])

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { neutraliseCell, restoreCell } from '../../primitives/csv-formula.ts'
 import { CSV_LIMITS } from '../../interop/csv/limits.ts'
@@ -75,7 +75,7 @@ t.test('formulas are neutralised in what is written, and every cell comes back a
   }
   for (const cell of ['-5', '+3.25', '1e5', '-1.5E-3', "O'Brien", "'quoted'", 'a=b', '', '*', '[1-2]']) t.equal(neutraliseCell(cell), cell)
   const cell = fc.string({ unit: fc.constantFrom(...'=+-@\t\r\n\'",;a1. ＝|'), maxLength: 8 })
-  fc.assert(fc.property(fc.array(fc.array(cell, { minLength: 2, maxLength: 2 }), { minLength: 1, maxLength: 6 }), (rows) => {
+  await fc.assert(fc.property(fc.array(fc.array(cell, { minLength: 2, maxLength: 2 }), { minLength: 1, maxLength: 6 }), (rows) => {
     const text = ['h,i\r\n', ...rows.map(formatCsvRecord)].join('')
     const raw = read(text, { dialect: { delimiter: ',', trim: false } }).slice(1)
     return JSON.stringify(raw.map((cells) => cells.map(restoreCell))) === JSON.stringify(rows) && raw.flat().every((each) => !/^[=@\t\r\n＝]/.test(each))

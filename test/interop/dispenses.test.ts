@@ -1,5 +1,5 @@
 // Goal: each dispense is charted once and truly, and a ward's order is told from one to take home.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { describeValue } from '../../clinical/facts.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
@@ -71,7 +71,10 @@ t.test('a dispense can discontinue its order, and never reopens it', async (t) =
 
 t.test(`each fill is one record, however often it is sent (seed ${SEED})`, async (t) => {
   const fill = fc.record({ 1: fc.constantFrom('1', '2'), 3: fc.constantFrom(at(1), at(2), at(3)) })
-  for (const fills of fc.sample(fc.array(fill, { minLength: 1 }), { seed: SEED, numRuns: 15 })) {
+  for (const fills of await fc.sample(fc.array(fill, { minLength: 1 }), {
+    seed: SEED,
+    numRuns: 15,
+  })) {
     const chart = await chartOf(...fills.map((each, nth) => rds(nth + 4, 'RE', rxd(each))))
     const distinct = new Set(fills.map((each) => JSON.stringify(each)))
     t.equal(ofType(chart, 'MedicationDispense').length, distinct.size)

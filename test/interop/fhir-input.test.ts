@@ -2,7 +2,7 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { listInputFiles } from '../../host/input-files.ts'
 import { BUNDLE_LIMITS, readBundle } from '../../interop/fhir/bundle.ts'
@@ -61,7 +61,7 @@ t.test('the result does not depend on where chunks end', async (t) => {
     value,
     text: '\\"\\\\{[',
   }))
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(resource, { minLength: 1, maxLength: 5 }),
     fc.integer({ min: 1, max: 9 }),
     fc.constantFrom(0, 2),

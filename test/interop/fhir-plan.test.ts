@@ -1,5 +1,5 @@
 // Goal: across the files of an import, each resource gets the right patient, name and level.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readBundle } from '../../interop/fhir/bundle.ts'
 import { IMPORT_LIMITS } from '../../interop/fhir/import/planner.ts'
@@ -292,7 +292,7 @@ t.test('a resource is closed exactly if a chain of references leads to a closed 
     isClosed: fc.nat(5).map((n) => n === 0),
     cites: fc.array(fc.nat(11), { maxLength: 2 }),
   })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(node, { minLength: 12, maxLength: 12 }),
     fc.nat(12),
     async (nodes, cut) => {

@@ -1,6 +1,6 @@
 // Goal: HL7 v2 is read in every usual form, bad input gets a typed error, and every message an ACK.
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { buildAck, readHeader } from '../../interop/hl7v2/ack.ts'
 import { convertFile, convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -116,7 +116,7 @@ t.test('a mutated message gives clean JSON or a typed error, and always an ACK',
       return /^MSH[^\r]+\rMSA\|AE\|[^|\r]*\r$/.test(ack)
     },
   )
-  fc.assert(property, { seed: 26, numRuns: 600 })
+  await fc.assert(property, { seed: 26, numRuns: 600 })
   t.same([...outcomes].sort(), [
     'HL7_MALFORMED',
     'HL7_NO_PATIENT',

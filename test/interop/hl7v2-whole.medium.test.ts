@@ -1,12 +1,11 @@
 // Goal: a text or a file is one however it is split, and no clinical value is cut without a warning.
 import { deepEqual } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { convert, EDGE_CASES, message, obr, obx, segment } from '../helpers/inputs/hl7v2.ts'
 import { planOf } from '../helpers/inputs/fhir-files.ts'
 
-const check = (t, property, numRuns = 200) =>
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns }))
+const check = (t, property, numRuns = 200) => t.resolves(fc.assert(property, { seed: 1, numRuns }))
 const results = (...segments) => convert(message('ORU^R01', obr(), ...segments))
 const texts = (...segments) =>
   results(...segments)
@@ -28,7 +27,7 @@ t.test('a report is one text, however its lines are split', async (t) => {
     counts: fc.boolean(),
     between: fc.constantFrom('', 'ZDS|1', 'XYZ|a'),
   })
-  check(
+  await check(
     t,
     fc.property(style, ({ places, type, code, lineBreak, counts, between }) => {
       const segments = cut(lines, places).flatMap((part, at) => [
@@ -81,7 +80,7 @@ t.test('an addendum is told from a correction', async (t) => {
 t.test('files come out whole, however they are cut, and their report cites them', async (t) => {
   const file = fc.record({ body: fc.uint8Array({ maxLength: 90 }), places: fc.array(fc.nat()) })
   const way = fc.constantFrom('cut text', 'cut bytes', 'hex', 'no later header')
-  check(
+  await check(
     t,
     fc.property(fc.array(file, { minLength: 1, maxLength: 3 }), way, (files, how) => {
       const sent = files.map(({ body }) => Buffer.concat([Buffer.from('%PDF-1.4\n'), body]))
@@ -193,7 +192,7 @@ t.test('a marker in any clinical component is charted, or its field is named', a
   // Components 3 and 6 to 8 of a coded value name its code system.
   const component = fc.constantFrom(1, 2, 4, 5, 9, 11)
   const joint = fc.constantFrom('', '&', ' & ', '~', '^')
-  const cases = fc.sample(fc.tuple(fc.constantFrom(...places), component, joint), {
+  const cases = await fc.sample(fc.tuple(fc.constantFrom(...places), component, joint), {
     seed: 1,
     numRuns: 1500,
   })

@@ -1,6 +1,6 @@
 /** An institution's list file: what it adds, and what is refused. */
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import { parseLabelLists } from '../../interop/labels/lists.ts'
@@ -72,5 +72,5 @@ t.test('a damaged list is read or refused with its own code', async (t) => {
       }
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }))
 })

@@ -1,5 +1,5 @@
 /** The labeller on single resources. The inputs are made up, and the expected results are model-labelled. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createLabeller } from '../../interop/labels/labeller.ts'
 import {
@@ -345,7 +345,7 @@ t.test(
           minimum,
         ) >= 0 && labeller.judge('Basic', { ...resource, comment: 'HIV' }).confidentiality === 'V',
     )
-    t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300 }))
+    await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }))
   },
 )
 

@@ -1,5 +1,5 @@
 // Goal: an update reaches its order from any department, or the reader sees both as a conflict.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { lastDayOf } from '../../clinical/course.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
@@ -91,7 +91,7 @@ t.test(`a stop with the number and the drug reaches its order (seed ${SEED})`, a
       ]
       return fc.tuple(arrivalsOf(messages), fc.constant(hasNamesake))
     })
-  for (const [messages, hasNamesake] of fc.sample(stories, SAMPLING)) {
+  for (const [messages, hasNamesake] of await fc.sample(stories, SAMPLING)) {
     const chart = await chartOf(messages)
     const { medicines, conflicts } = readAt(chart, 9)
     t.same(
@@ -132,7 +132,7 @@ t.test(`no stopped drug is current without a conflict (seed ${SEED})`, async (t)
         stopping,
       ]),
     )
-  for (const messages of fc.sample(stories, SAMPLING)) {
+  for (const messages of await fc.sample(stories, SAMPLING)) {
     const { medicines, conflicts, reported } = readAt(await chartOf(messages), 9)
     const isShown = ({ text, message }): boolean => /Stopped|Cancelled/.test(text ?? message)
     const isDisputed = conflicts.some(isShown) && reported.some(isShown)

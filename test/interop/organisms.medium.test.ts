@@ -1,5 +1,5 @@
 // Goal: a susceptibility stays with the organism for which it was reported, in any order of arrival.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { stateOf, withState } from '../../interop/updates/state.ts'
 import { releasedForms } from '../../interop/updates/identity-form.ts'
@@ -76,7 +76,7 @@ const historyIn = (layout: Layout) =>
 for (const layout of LAYOUTS)
   t.test(`${layout}: no susceptibility passes to another organism (seed ${SEED})`, async (t) => {
     const faults: string[] = []
-    for (const { versions, arrivals } of fc.sample(historyIn(layout), {
+    for (const { versions, arrivals } of await fc.sample(historyIn(layout), {
       seed: SEED,
       numRuns: RUNS,
     })) {

@@ -1,5 +1,5 @@
 // The Patient that results from several sources.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
 import { mergePatient } from '../../interop/updates/patient.ts'
@@ -87,7 +87,7 @@ t.test('the order of arrival does not decide a field, and a resend changes nothi
       order.reduce(apply, result) === result
     )
   }
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(fc.property(fc.shuffledSubarray(messages, { minLength: 1 }), holds), { seed: 63 }),
   )
 })

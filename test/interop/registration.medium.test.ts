@@ -1,5 +1,5 @@
 // Goal: planned procedures, resuscitation status and isolation are neither overstated nor dropped.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { isInSummary } from '../../clinical/emergency-summary.ts'
 import { summarize } from '../../clinical/summary/summarize.ts'
@@ -159,7 +159,7 @@ t.test(`the last status wins in any order of arrival (seed ${SEED})`, async (t) 
     arrival: fc.nat(),
   })
   const histories = fc.array(statement, { minLength: 2, maxLength: 6 })
-  for (const history of fc.sample(histories, { seed: SEED, numRuns: 40 })) {
+  for (const history of await fc.sample(histories, { seed: SEED, numRuns: 40 })) {
     const messages = history
       .map((each, hour) => ({ ...each, hour }))
       .sort((a, b) => a.arrival - b.arrival)

@@ -1,5 +1,5 @@
 // Goal: a sender's settings are checked, reach only that sender, and change how its input is read.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseCustodianConfig } from '../../custodian-api/config/config.ts'
 import { convertMessage } from '../../interop/hl7v2/convert.ts'
@@ -92,7 +92,7 @@ t.test('a time takes the offset that its zone had at that time', async (t) => {
     const local = clock(hours * 3_600_000)
     return clock(local + offsetIn(timeZone, local)) === local
   })
-  fc.assert(roundTrip, { seed: 4, numRuns: 300 })
+  await fc.assert(roundTrip, { seed: 4, numRuns: 300 })
 })
 
 t.test('a local code or unit stays, beside the standard one', async (t) => {

@@ -1,7 +1,7 @@
 // Goal: a listed word that the portal, the summary or a search shows closes the record that shows it.
 // No list says what is shown. The test puts a word into each element of FHIR, and runs that code.
 import { registerHooks } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { encodeDescriptor, parseDescriptor } from '../../client/packs/descriptor.ts'
 import { authorsOf, drugIndex, drugNames, foldedWords } from '../../client/summary/index.ts'
@@ -110,7 +110,11 @@ t.test('a listed word in any shown element closes the record', async (t) => {
   const cases = RESOURCE_TYPES.flatMap((type) =>
     stringPathsOf(type).map((path) => ({ type, path })),
   )
-  const draws = fc.sample(fc.nat(), { seed: SEED, numRuns: cases.length, unbiased: true })
+  const draws = await fc.sample(fc.nat(), {
+    seed: SEED,
+    numRuns: cases.length,
+    plugins: [fc.unbiased()],
+  })
   const leaks = new Set()
   const seen = new Set()
   const counts = { closed: 0, closedAndShown: 0, unshown: 0 }
@@ -191,7 +195,7 @@ t.test('a word that a drug lends to other records closes those too', async (t) =
     })
   t.ok(namings.length > 10, `${namings.length} ways to name a drug`)
   const order = fc.shuffledSubarray(CITERS, { minLength: CITERS.length })
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(...namings),
     fc.constantFrom(...WORDS),
     order,
@@ -253,7 +257,7 @@ t.test('numbers, names and addresses close nothing by chance', async (t) => {
   const identified = (value) => result({ identifier: [{ value }] })
   const hash = fc.uint8Array({ minLength: 32, maxLength: 32 })
   const property = fc.property(hash, (bytes) => !identified(Buffer.from(bytes).toString('hex')))
-  t.doesNotThrow(() => fc.assert(property, { seed: SEED, numRuns: 2000 }))
+  await t.resolves(fc.assert(property, { seed: SEED, numRuns: 2000 }))
   t.strictSame(['PID-4711', 'PID 4711', 'STD0042', 'EDD', '9cd4e'].filter(identified), [])
   const typed = (type) => closes({ resourceType: 'Patient', identifier: [{ type, value: '7' }] })
   t.notOk(typed({ text: 'Patient id (PID)', ...concept(PACKAGES, 'PID') }))
@@ -277,7 +281,7 @@ t.test('a random identifier closes nothing, and a word in a designed one does', 
     fc.nat(),
     (word, parts, at) => !identified(parts.toSpliced(at % parts.length, 0, `${word}7`).join('')),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: SEED, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: SEED, numRuns: 500 }))
   t.strictSame(['7K2M-9Q4Z-AIDS', 'AIDS-2026-A001'].map(identified), [false, true])
   const designed = ['HIV4711', '2026HIV001', 'S26HIV0012', 'HIV1RNA', 'lab-hiv-7k2m9q4z', 'ETOH24']
   const drugs = ['SERTRALINE50MG', 'X7K2DULoxetine9Q4Z', 'B4Q1XANAX05MG', 'sertraline_9cd4e']

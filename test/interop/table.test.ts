@@ -1,5 +1,5 @@
 // The table reader gives the same values however a file was saved, and stops where it would have to guess.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { strToU8, zipSync } from 'fflate'
 import t from 'tap'
 import { readTable } from '../../interop/table/reader.ts'
@@ -107,7 +107,7 @@ t.test('any cells come back under any separator, line end and encoding', async (
     .string({ unit: fc.constantFrom(...'xyé,;|\t"\n '), maxLength: 6 })
     .map((text) => `q${text}q`)
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(cell, cell), { minLength: 1, maxLength: 6 }),
       fc.constantFrom(',', ';', '\t', '|'),
       fc.constantFrom('\n', '\r\n', '\r'),
@@ -179,7 +179,7 @@ t.test('numbers get one spelling', async (t) => {
 
 t.test('a number formatted for any locale keeps its value', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: -1e11, max: 1e11 }), { minLength: 1, maxLength: 5 }),
       fc.constantFrom('en-US', 'de-DE', 'fr-FR', 'de-CH', 'sv-SE'),
       async (cents, locale) => {
@@ -244,7 +244,7 @@ t.test('a column of dates is read correctly or refused, never misread', async (t
   ]
   let accepted = 0
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.integer({ min: -20_000, max: 25_000 }), { minLength: 1, maxLength: 3 }),
       fc.constantFrom(...spellings),
       async (days, [locale, style]) => {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gunzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { loadValidator } from '../../interop/validation/validate.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
@@ -88,9 +88,9 @@ function damaged(replacement: fc.Arbitrary<unknown>): fc.Arbitrary<unknown> {
 
 t.test('properties', async (t) => {
   const holds = <T>(name: string, input: fc.Arbitrary<T>, check: (value: T) => boolean) =>
-    t.doesNotThrow(() => fc.assert(fc.property(input, check), RUNS), name)
+    t.resolves(fc.assert(fc.property(input, check), RUNS), name)
 
-  holds(
+  await holds(
     'any JSON gets an answer and stays unchanged',
     fc.oneof(fc.jsonValue(), damaged(fc.jsonValue())),
     (json) => {
@@ -101,10 +101,10 @@ t.test('properties', async (t) => {
       )
     },
   )
-  holds('an empty value is refused anywhere', damaged(fc.constantFrom('', [], {})), (json) =>
+  await holds('an empty value is refused anywhere', damaged(fc.constantFrom('', [], {})), (json) =>
     validator.validate(json).some(({ severity }) => severity === 'error'),
   )
-  holds('no message quotes a value', damaged(fc.constant('Secret name')), (json) =>
+  await holds('no message quotes a value', damaged(fc.constant('Secret name')), (json) =>
     messagesOf(json).every((message) => !message.includes('Secret')),
   )
   const date = fc.tuple(
@@ -112,7 +112,7 @@ t.test('properties', async (t) => {
     fc.integer({ min: 1, max: 12 }),
     fc.integer({ min: 27, max: 31 }),
   )
-  holds('a date is valid if the calendar has it', date, ([year, month, day]) => {
+  await holds('a date is valid if the calendar has it', date, ([year, month, day]) => {
     const birthDate = `${year}-${String(month).padStart(2, '0')}-${day}`
     const exists = day <= new Date(Date.UTC(year, month, 0)).getUTCDate()
     return exists === (messagesOf(patient({ birthDate })).length === 0)
@@ -120,7 +120,7 @@ t.test('properties', async (t) => {
   const hour = fc.record({ utc: fc.nat(48), zone: fc.nat(9) })
   const written = ({ utc, zone }: { utc: number; zone: number }) =>
     new Date(Date.UTC(2024, 0, 1, utc + zone)).toISOString().replace('Z', `+0${zone}:00`)
-  holds('a period is ordered by its instants', fc.tuple(hour, hour), ([start, end]) => {
+  await holds('a period is ordered by its instants', fc.tuple(hour, hour), ([start, end]) => {
     const effectivePeriod = { start: written(start), end: written(end) }
     return start.utc <= end.utc === (messagesOf(observation({ effectivePeriod })).length === 0)
   })

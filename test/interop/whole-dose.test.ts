@@ -1,6 +1,6 @@
 // Goal: each field of a pharmacy message that can change how much is taken, how often or until when
 // reaches the reader's line, or marks it as incomplete.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { describeValue } from '../../clinical/facts.ts'
 import { releasedForms } from '../../interop/updates/identity-form.ts'
@@ -252,7 +252,10 @@ t.test("the reduction of a dose keeps the sender's own text", async (t) => {
 })
 
 t.test(`a record of release 0.5.0 gains its details by a reread (seed ${SEED})`, async (t) => {
-  for (const [name, fields] of fc.sample(fc.constantFrom(...CASES), { seed: SEED, numRuns: 15 })) {
+  for (const [name, fields] of await fc.sample(fc.constantFrom(...CASES), {
+    seed: SEED,
+    numRuns: 15,
+  })) {
     const segments = withFields(name, fields)
     const chart = await chartOf(messageOf(segments))
     chart.store(resourcesIn(chart).map((each) => releasedForms(each).get('0.5.0') ?? each))

@@ -84,7 +84,7 @@ export async function closedStaySteps(t, net, routes, seed) {
   for (const [at, route] of ['api', 'bulk', 'put', 'load'].entries())
     await t.test(`closed stays by the route ${route}, seed ${seed}`, LONG, async (t) => {
       const { subject, client, patient, found } = await volunteer(hospital)
-      const stays = generateStays(patient, seed + at)
+      const stays = await generateStays(patient, seed + at)
       const { text } = await routes[route]([
         patient,
         ...stays.flatMap(({ all, part }) => [...all, part]),

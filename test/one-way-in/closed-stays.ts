@@ -1,5 +1,5 @@
 // Generates stays that a secondary diagnosis closes, some of which are closed for another cause too.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { coding, concept, STAY } from '../datasets/studies/one-patient.ts'
 
 const ICD = 'http://hl7.org/fhir/sid/icd-10-cm'
@@ -68,16 +68,15 @@ export function stayOf(patient, at, { way = 'ranked', code = DEPRESSION, cause }
 }
 
 /** Every way without another cause, and every cause with a random way. */
-export function generateStays(patient, seed) {
+export async function generateStays(patient, seed) {
   const ways = Object.keys(SECONDARY)
   const fixed = [
     ...ways.map((way) => ({ way })),
     ...Object.keys(CAUSES).map((cause) => ({ cause })),
   ]
   const free = fc.record({ way: fc.constantFrom(...ways), code: fc.constantFrom(DEPRESSION, HIV) })
-  return fc
-    .sample(free, { seed, numRuns: fixed.length })
-    .map((drawn, at) => stayOf(patient, at, { ...drawn, ...fixed[at] }))
+  const draws = await fc.sample(free, { seed, numRuns: fixed.length })
+  return draws.map((drawn, at) => stayOf(patient, at, { ...drawn, ...fixed[at] }))
 }
 
 export const ADMISSION = [

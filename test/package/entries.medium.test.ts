@@ -2,7 +2,7 @@
 import { argon2Sync } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { portableArgon2id } from '../../client/keystore/argon2.ts'
 import * as entry from '../../main/sdk/node.ts'
@@ -30,7 +30,7 @@ t.test('Argon2id in JavaScript gives the bytes of the native one', async (t) => 
     parallelism: fc.integer({ min: 1, max: 8 }),
   })
   const salt = fc.uint8Array({ minLength: 16, maxLength: 16 })
-  const same = fc.asyncProperty(
+  const same = fc.property(
     fc.string({ unit: 'binary' }),
     salt,
     cost,

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs'
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { dateWords, differsFrom, isDeviceData, itemsOf } from '../../client/summary/index.ts'
 import { peopleIn, trendsOf, valueWords } from '../../client/summary/index.ts'
@@ -256,7 +256,7 @@ t.test('no malformed resource throws, or gives anything but text', async (t) => 
       detailsOf(items[0]).facts.every(isText)
     )
   }
-  t.doesNotThrow(() => fc.assert(fc.property(object, types, reads), { seed: 25, numRuns: 1000 }))
+  await t.resolves(fc.assert(fc.property(object, types, reads), { seed: 25, numRuns: 1000 }))
   const deep = `{"resourceType":"Basic","a":${'{"a":'.repeat(20_000)}1${'}'.repeat(20_001)}`
   t.ok(detailsOf(itemsOf([{ ...stored({}), bytes: utf8(deep) }])[0]).isCut)
   t.equal(itemsOf([{ ...stored({}), bytes: utf8('{"resourceType":') }])[0].kind, 'documents')

@@ -1,6 +1,6 @@
 // Accounts that only act for others, the link to help a patient, and how people are told apart.
 import { registerHooks } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ownAccounts } from '../../client/charts/own-accounts.ts'
 import {
@@ -116,7 +116,7 @@ t.test('no account is offered twice, and the code covers each', async (t) => {
       answers.every((_, at) => helperCode(token, answers.with(at, toHex(id(99)))) !== code)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 158, numRuns: 25 }))
+  await t.resolves(fc.assert(property, { seed: 158, numRuns: 25 }))
   t.equal(api.parsePortalLink(`#/join?at=1.2&code=${token}`), undefined)
 })
 
@@ -143,5 +143,5 @@ t.test('every contact is listed once, whatever the hospitals call them', async (
       people.every(({ posts }) => new Set(posts.map(({ member }) => member)).size === posts.length)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 158 }))
+  await t.resolves(fc.assert(property, { seed: 158 }))
 })

@@ -1,7 +1,7 @@
 // Home chooses the right appointment and messages, and spells out nothing sensitive.
 import assert from 'node:assert/strict'
 import { registerHooks } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   appointmentParties,
@@ -83,7 +83,7 @@ t.test('the next appointment is the first that is still expected, in any time zo
     const chosen = nextAppointments(records, NOW_MS).map((each) => each.booking)
     assert.deepEqual(chosen, expected)
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
   const odd = [undefined, 'soon', 7].map((start) => ({
     resourceType: 'Appointment',
     status: 'booked',
@@ -318,7 +318,7 @@ t.test('no word of a sensitive record is on Home, and no other record is hidden'
     const isChanged = JSON.stringify(lines) !== JSON.stringify(shortenSummary(summary))
     assert.equal(hasHiddenLines(summary, hidden), isChanged)
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })
 
 t.test('a hidden result that is critical asks to be opened soon, and names nothing', async (t) => {

@@ -1,6 +1,6 @@
 // The link to a chart, and what the browser stores of a clinician's work.
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseChartLink } from '../../portal/clinician/parse-link.ts'
 import { dropExpired } from '../../portal/resume/expiry.ts'
@@ -30,7 +30,7 @@ t.test('a link gives back exactly the number and system that it was made of', as
     const found = parseChartLink(new URL(`https://example.org/#/chart?${query}`).hash)
     return found?.number === number && found.system === system
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
   t.equal(parseChartLink('#/chart?system=1.2.3&number=1').system, 'urn:oid:1.2.3')
 })
 
@@ -45,12 +45,12 @@ t.test('a link that could mean another patient is refused', async (t) => {
     const extra = new URLSearchParams([[name, value]])
     return parseChartLink(`#/chart?system=a&number=1&${extra}`) === undefined
   })
-  t.doesNotThrow(() => fc.assert(property, RUNS), 'so is any further parameter')
+  await t.resolves(fc.assert(property, RUNS), 'so is any further parameter')
 })
 
 t.test('work comes back as it was, whatever was typed', async (t) => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constant('{"$bytes":"00"}'))
-  const property = fc.asyncProperty(text, fc.uint8Array(), async (body, subject) => {
+  const property = fc.property(text, fc.uint8Array(), async (body, subject) => {
     const place = { steps: [{ keys: new Set([body]) }] }
     const chart = { target: { accounts: [{ subject }] } }
     const work = { ...NO_WORK, chart, place, drafts: [draft({ body })] }

@@ -1,5 +1,5 @@
 // What the choices of the sharing steps open, as the ledger's own matcher decides it.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { asGrant } from '../../client/directives/amend.ts'
 import { annexTerms } from '../../client/directives/annexes.ts'
@@ -61,7 +61,7 @@ t.test('a sensitive record opens only if every one of its topics was chosen', as
       return opens(choices, { topics, confidentiality: level }) === expected
     },
   )
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })
 
 t.test('an ordinary record opens, also one that was stored without topics', async (t) => {
@@ -69,11 +69,11 @@ t.test('an ordinary record opens, also one that was stored without topics', asyn
   const property = fc.property(anyChoices, kinds, (choices, looked) =>
     opens(choices, { topics: [], confidentiality: 'N', kinds: looked }),
   )
-  t.doesNotThrow(() => fc.assert(property, RUNS))
+  await t.resolves(fc.assert(property, RUNS))
 })
 
 t.test('the choices are read back from the terms, alike at every account', async (t) => {
-  for (const choices of fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
+  for (const choices of await fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
     const [here, there] = [tags, otherTags].map((each) => compileSharing(choices, each, NOW))
     t.strictSame(choicesOf(here, grantee, tags, NOW), choices)
     t.strictSame(plainRules(here, tags, NOW), plainRules(there, otherTags, NOW))
@@ -146,7 +146,7 @@ t.test('the successor is offered exactly what she would get by choosing the same
   const ended = { member: 2, successor: 3 }
   const id = new Uint8Array(32).fill(1)
   const included = [new Uint8Array(16).fill(9)]
-  for (const choices of fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
+  for (const choices of await fc.sample(anyChoices, { ...RUNS, numRuns: 30 })) {
     const termsFor = (member) => compileSharing({ ...choices, grantee: { member } }, tags, NOW)
     const consent = { id, terms: termsFor(2), ended }
     const annex = { terms: annexTerms(consent, included) }

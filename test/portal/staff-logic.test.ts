@@ -1,5 +1,5 @@
 // The browser's reader of governance.json, and the figures of the Network page.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { openGovernanceKey } from '../../client/portal/governance-key.ts'
 import { MONITOR, ratesOf } from '../../client/portal/network-monitor.ts'
@@ -20,7 +20,7 @@ const seal = (kind, secret, passphrase) =>
 t.test('the browser opens what the keystore sealed, whatever the passphrase', async (t) => {
   const seeds = fc.uint8Array({ minLength: 32, maxLength: 32 })
   const passphrases = fc.string({ unit: 'grapheme', minLength: 1 })
-  const opens = fc.asyncProperty(seeds, passphrases, async (seed, passphrase) => {
+  const opens = fc.property(seeds, passphrases, async (seed, passphrase) => {
     const file = await seal('stele-governance', { governance: toHex(seed) }, passphrase)
     const { publicKey } = await openGovernanceKey(file, passphrase)
     return toHex(publicKey) === toHex(createSigner(seed).publicKey)

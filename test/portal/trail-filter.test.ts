@@ -1,6 +1,6 @@
 // The privacy officer's filter of a trail, and her search among many namesakes.
 import { registerHooks } from 'node:module'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toIdentity } from '../../custodian-api/patients/patient-identity.ts'
 import { PatientStore } from '../../custodian/patients/patient-store.ts'
@@ -34,7 +34,7 @@ t.test('a period has whole days by the local clock, also when the clocks change'
     (timeMs) => fits({ timeMs }, day) === (timeMs >= start && timeMs < end),
   )
   const examples = [[start - 1], [start], [end - 1], [end]]
-  t.doesNotThrow(() => fc.assert(property, { seed: 160, examples }))
+  await t.resolves(fc.assert(property, { seed: 160, examples }))
   t.ok(fits({ timeMs: undefined }, day), 'an entry without a time is never hidden')
 })
 

@@ -1,5 +1,5 @@
 // Recovery codes, links, merging wallets, and the end of an invitation.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { createWallet, exportBackup, exportWallet, importWallet } from '../../client/index.ts'
 import { lockBox, mergeWallets, newRecoveryCode, openBox } from '../../main/sdk/portal.ts'
@@ -32,7 +32,7 @@ t.test('a recovery code survives sloppy typing, and every typo is noticed', asyn
     [],
     code,
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => !parseRecoveryCode(text)),
     SEEDED,
   )
@@ -102,7 +102,7 @@ t.test('tabs that save in any order lose no change, and revive no erased tag key
     ])
     return JSON.stringify([found, foundWards]) === JSON.stringify([[...expected], wards])
   }
-  t.doesNotThrow(() => fc.assert(fc.property(fc.array(step, { maxLength: 20 }), holds), SEEDED))
+  await t.resolves(fc.assert(fc.property(fc.array(step, { maxLength: 20 }), holds), SEEDED))
 })
 
 t.test("another device's backup adds its accounts, and takes no tag key away", async (t) => {
@@ -198,7 +198,7 @@ t.test('devices agree on their list, and have everyday names', async (t) => {
       merged.length <= 16 && others.every((each) => JSON.stringify(each) === JSON.stringify(merged))
     )
   }
-  fc.assert(fc.property(list, list, agree), SEEDED)
+  await fc.assert(fc.property(list, list, agree), SEEDED)
   for (const [userAgent, browser, system] of [
     ['(iPhone; CPU iPhone OS 17_5 like Mac OS X) CriOS/126.0 Safari/604.1', 'Chrome', 'iPhone'],
     [

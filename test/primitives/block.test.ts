@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { BLOCK_LIMITS, blockHashOf, decodeBlock, decodeHeader, encodeBlock, encodeHeader, headerSigningBytes, type BlockHeader } from '../../primitives/block.ts'
@@ -38,7 +38,7 @@ t.test('every member of a header stands under its hash and its signature', async
 
 t.test('whatever decodes encodes to the very same bytes; everything else has a code', async (t) => {
   const edits = fc.array(fc.record({ at: fc.nat(envelope.length - 1), value: fc.nat(255) }), { minLength: 1, maxLength: 6 })
-  fc.assert(fc.property(edits, (list) => {
+  await fc.assert(fc.property(edits, (list) => {
     const bytes = Uint8Array.from(envelope)
     for (const { at, value } of list) bytes[at] = value
     try {

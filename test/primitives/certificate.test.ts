@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { attestationBytes, certificateSchema, verifyCertificate, type Certificate } from '../../primitives/certificate.ts'
 import { decode, encode } from '../../primitives/codec.ts'
@@ -69,7 +69,7 @@ t.test('an Ed25519 signature has no second form: s plus the order of the group i
 })
 
 t.test('arbitrary bytes are refused with a code, never by a crash', async (t) => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => codeOf(bytes)?.startsWith('CODEC_') === true), { numRuns: 2000, seed: 8 })
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => codeOf(bytes)?.startsWith('CODEC_') === true), { numRuns: 2000, seed: 8 })
 })
 
 function bytes64(): Uint8Array {

@@ -1,13 +1,13 @@
 // The native and the browser cipher give the same bytes, and refuse the same damage.
 import { deepStrictEqual, throws } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import * as browser from '../../primitives/platform/cipher-browser.ts'
 import * as native from '../../primitives/platform/cipher-native.ts'
 
 const key = fc.uint8Array({ minLength: 32, maxLength: 32 })
 const message = fc.uint8Array({ maxLength: 300, size: 'max' })
-const holds = (t, property) => t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+const holds = (t, property) => t.resolves(fc.assert(property, { seed: 1 }))
 
 t.test('each opens what the other encrypts, also as a view into a larger buffer', async (t) => {
   const agree = (key, plaintext) => {
@@ -17,12 +17,12 @@ t.test('each opens what the other encrypts, also as a view into a larger buffer'
     for (const { decryptOnce } of [native, browser])
       deepStrictEqual(decryptOnce(key, view), plaintext)
   }
-  holds(t, fc.property(key, message, agree))
+  await holds(t, fc.property(key, message, agree))
   t.doesNotThrow(() => agree(new Uint8Array(32), new Uint8Array(0)))
 })
 
 t.test('a changed or shortened ciphertext is refused', async (t) => {
-  holds(
+  await holds(
     t,
     fc.property(key, message, fc.nat(), (key, plaintext, position) => {
       const ciphertext = native.encryptOnce(key, plaintext)

@@ -1,5 +1,5 @@
 // Goal: bytes of a stranger cost their length, not what the library behind the codec would build of them; and nothing that the format has is refused that was not refused before.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr, Unpackr } from 'msgpackr'
 import t from 'tap'
 import { isPlain } from '../../primitives/codec/codec-heads.ts'
@@ -33,7 +33,7 @@ t.test('a whole value is plain; a byte less or more is not', async (t) => {
   const texts = fc.oneof(fc.string({ unit: 'grapheme', maxLength: 40 }), fc.constantFrom('x'.repeat(31), 'x'.repeat(32), 'é'.repeat(200), 'x'.repeat(70_000)))
   const leaves = fc.oneof(fc.boolean(), fc.constant(null), fc.integer(), fc.double(), fc.bigInt({ min: -(2n ** 63n), max: 2n ** 64n - 1n }), texts, fc.constantFrom(0, 255, 256, 65_536).map((length) => new Uint8Array(length)))
   const { value } = fc.letrec<{ value: unknown }>((tie) => ({ value: fc.oneof({ maxDepth: 5 }, leaves, fc.array(tie('value'), { maxLength: 20 }), fc.dictionary(texts, tie('value'), { maxKeys: 20 })) }))
-  fc.assert(fc.property(value, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (sent, part) => {
+  await fc.assert(fc.property(value, fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }), (sent, part) => {
     const bytes = new Uint8Array(packr.pack(sent))
     return isPlain(bytes) && !isPlain(bytes.subarray(0, Math.floor(bytes.length * part))) && !isPlain(concatBytes(bytes, Uint8Array.of(0)))
   }), { numRuns: 500, seed: 20261221 })
@@ -43,7 +43,7 @@ t.test('a whole value is plain; a byte less or more is not', async (t) => {
 t.test('of bytes without extension types, only those are refused that the library refuses too', async (t) => {
   const heads = fc.constantFrom(0x00, 0x01, 0x80, 0x81, 0x82, 0x90, 0x91, 0x93, 0xa0, 0xa1, 0xa3, 0xc0, 0xc2, 0xc4, 0xc5, 0xc6, 0xca, 0xcb, 0xcc, 0xcd, 0xce, 0xcf, 0xd0, 0xd1, 0xd2, 0xd3, 0xd9, 0xda, 0xdb, 0xdc, 0xdd, 0xde, 0xdf, 0xe0, 0xff)
   let plain = 0
-  fc.assert(fc.property(fc.array(heads, { minLength: 1, maxLength: 16 }), (list) => {
+  await fc.assert(fc.property(fc.array(heads, { minLength: 1, maxLength: 16 }), (list) => {
     const bytes = Uint8Array.from(list)
     if (isPlain(bytes)) return ++plain > 0
     try {

@@ -1,6 +1,6 @@
 // Goal: what one stranger sends changes nothing for the next message: the library behind the codec keeps state for records, references and bundled strings,
 // and one decoder serves the whole process. A trace of it would make two nodes read one block differently.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -60,7 +60,7 @@ t.test('what other encoders of the library write leaves no trace either', async 
 
 t.test('nor do random bytes rich in extension heads', async (t) => {
   const heads = fc.constantFrom(0xd4, 0xd5, 0xd6, 0xc7, 0xc8, 0xc1, 0x72, 0x69, 0x70, 0x62, 0x73, 0x78, 0x40, 0x41, 0x91, 0x92, 0xa1, 0x61, 0x81, 0xdc, 0x00, 0xff)
-  fc.assert(fc.property(fc.array(fc.oneof(heads, fc.nat(255)), { minLength: 1, maxLength: 24 }), (list) => (tried(Uint8Array.from(list))?.startsWith('CODEC_') ?? false) && whole()), { numRuns: 4000, seed: 16 })
+  await fc.assert(fc.property(fc.array(fc.oneof(heads, fc.nat(255)), { minLength: 1, maxLength: 24 }), (list) => (tried(Uint8Array.from(list))?.startsWith('CODEC_') ?? false) && whole()), { numRuns: 4000, seed: 16 })
 })
 
 t.test('a decoded value shares no memory with the bytes it was read from', async (t) => {

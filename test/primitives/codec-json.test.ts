@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t, { type Test } from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { array, boolean, bytes, decode, encode, fixedBytes, fromJson, i64, oneOf, optional, struct, text, toJson, u32, u64, variant, type Schema } from '../../primitives/codec.ts'
@@ -54,7 +54,7 @@ t.test('value → bytes → value → JSON text → value is the same for every 
     name: fc.string({ unit: 'grapheme', maxLength: 40 }).filter((name) => name.length <= 40 && name.isWellFormed() && !name.startsWith('\ufeff')), maybe: fc.option(fc.record({ n: fc.nat() })), list: fc.array(fc.array(fc.nat(), { maxLength: 20 }), { maxLength: 20 }),
     form: fc.oneof(fc.record({ kind: fc.constant('raw' as const), value: fc.uint8Array({ minLength: 2, maxLength: 2 }) }), fc.record({ kind: fc.constant('deep' as const), value: fc.array(u64s, { maxLength: 3 }) })),
   })
-  fc.assert(fc.property(values, (value) => {
+  await fc.assert(fc.property(values, (value) => {
     const encoded = encode(schema, value)
     const decoded = decode(schema, encoded)
     const again = fromJson(schema, JSON.parse(JSON.stringify(toJson(schema, decoded))))

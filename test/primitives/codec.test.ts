@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
@@ -62,7 +62,7 @@ t.test('only canonical bytes are read', (t) => {
   t.end()
 })
 
-t.test('what is written in one go is what msgpack writes of the checked value', (t) => {
+t.test('what is written in one go is what msgpack writes of the checked value', async (t) => {
   const packr = new Packr({ useRecords: false, variableMapSize: true, mapsAsObjects: true, moreTypes: false, structuredClone: false, useToJSON: false, copyBuffers: true, int64AsType: 'bigint' })
   const wide = struct({
     flag: boolean, small: u32, from: u64, delta: i64, list: array(u32, { max: 40 }), key: fixedBytes(33), raw: bytes({ max: 70_000 }), word: oneOf('one', 'two'), note: text({ max: 300 }),
@@ -76,13 +76,13 @@ t.test('what is written in one go is what msgpack writes of the checked value', 
     raw: sized([0, 48, 49, 255, 256, 65_535, 65_536, 70_000]), word: fc.constantFrom('one', 'two'), note: fc.oneof(fc.string({ maxLength: 40 }), fc.constantFrom('x'.repeat(31), 'x'.repeat(32), 'x'.repeat(255), 'x'.repeat(256), 'é'.repeat(200))),
     maybe: fc.option(u64s), form: fc.oneof(edges.map((value) => ({ kind: 'a', value })), fc.constant({ kind: 'b', value: {} })),
   }).map((value) => ({ ...value, ...Object.fromEntries(Array.from({ length: 9 }, (_, i) => [`m${i}`, i])) }) as Infer<typeof wide>)
-  fc.assert(fc.property(values, (value) => Buffer.compare(encode(wide, value), packr.pack(wide.toWire(value))) === 0), { numRuns: bySize({ usual: 300, full: 1000 }), seed: 20261121 })
+  await fc.assert(fc.property(values, (value) => Buffer.compare(encode(wide, value), packr.pack(wide.toWire(value))) === 0), { numRuns: bySize({ usual: 300, full: 1000 }), seed: 20261121 })
   t.end()
 })
 
-t.test('whatever decodes encodes back to the very same bytes', (t) => {
+t.test('whatever decodes encodes back to the very same bytes', async (t) => {
   const original = encode(schema, sample)
-  fc.assert(fc.property(fc.array(fc.tuple(fc.nat(original.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }), (edits) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(fc.nat(original.length - 1), fc.nat(255)), { minLength: 1, maxLength: 4 }), (edits) => {
     const bent = Uint8Array.from(original)
     for (const [at, value] of edits) bent[at] = value
     try {
@@ -92,7 +92,7 @@ t.test('whatever decodes encodes back to the very same bytes', (t) => {
     }
   }), { numRuns: bySize({ usual: 2000, full: 5000 }), seed: 20261121 })
   const other = new Packr({ useRecords: false })
-  fc.assert(fc.property(fc.object(), (value) => {
+  await fc.assert(fc.property(fc.object(), (value) => {
     try {
       decode(schema, new Uint8Array(other.pack(value)))
       return false

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compareBytes, concatBytes, maybeFromHex, toHex, u32Bytes, u64Bytes, utf8Bytes } from '../../primitives/bytes.ts'
 import { domainBytes, domainPrefix, DOMAINS, hash, sha256, sha256Stream } from '../../primitives/hash.ts'
@@ -13,7 +13,7 @@ t.test('SHA-256 has its published digests, in both builds', async (t) => {
 })
 
 t.test('both builds agree on whatever bytes, whole or in pieces', async (t) => {
-  fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (pieces) => {
+  await fc.assert(fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 5 }), (pieces) => {
     const streams = [native.sha256Stream(), portable.sha256Stream(), sha256Stream()]
     for (const piece of pieces) for (const stream of streams) stream.update(piece)
     const whole = concatBytes(...pieces)
@@ -27,13 +27,13 @@ t.test('no domain\'s prefix begins another one\'s, so nothing hashed for one pur
   t.equal(new Set(prefixes).size, DOMAINS.length)
   for (const a of prefixes) for (const b of prefixes) if (a !== b && b.startsWith(a)) t.fail(`${a} begins ${b}`)
   t.ok(DOMAINS.every((domain) => domainPrefix(domain)[0]! > 1), 'nor the leading 00 and 01 of Merkle leaves and nodes')
-  fc.assert(fc.property(fc.constantFrom(...DOMAINS), fc.constantFrom(...DOMAINS), fc.uint8Array(), fc.uint8Array(), (a, b, x, y) => (a === b && compareBytes(x, y) === 0) === (toHex(hash(a, x)) === toHex(hash(b, y)))), { numRuns: 500, seed: 12 })
+  await fc.assert(fc.property(fc.constantFrom(...DOMAINS), fc.constantFrom(...DOMAINS), fc.uint8Array(), fc.uint8Array(), (a, b, x, y) => (a === b && compareBytes(x, y) === 0) === (toHex(hash(a, x)) === toHex(hash(b, y)))), { numRuns: 500, seed: 12 })
   t.same(domainBytes('tx-id', Uint8Array.of(1), Uint8Array.of(2)), concatBytes(domainPrefix('tx-id'), Uint8Array.of(1, 2)))
 })
 
 t.test('hex is one text per bytes; numbers are big-endian; byte order is a total order', async (t) => {
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => compareBytes(maybeFromHex(toHex(bytes))!, bytes) === 0), { numRuns: 300, seed: 13 })
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => compareBytes(maybeFromHex(toHex(bytes))!, bytes) === 0), { numRuns: 300, seed: 13 })
   for (const bad of ['0', 'AB', '0x', 'zz', ' 00', '００']) t.equal(maybeFromHex(bad), undefined, bad)
   t.same([toHex(u32Bytes(0x01020304)), toHex(u64Bytes(2n ** 64n - 1n)), toHex(u64Bytes(258))], ['01020304', 'ffffffffffffffff', '0000000000000102'])
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 6 }), fc.uint8Array({ maxLength: 6 }), (a, b) => Math.sign(compareBytes(a, b)) === Math.sign(Buffer.compare(a, b)) && Math.sign(compareBytes(b, a)) === -Math.sign(Buffer.compare(a, b)) + 0), { numRuns: 500, seed: 14 })
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 6 }), fc.uint8Array({ maxLength: 6 }), (a, b) => Math.sign(compareBytes(a, b)) === Math.sign(Buffer.compare(a, b)) && Math.sign(compareBytes(b, a)) === -Math.sign(Buffer.compare(a, b)) + 0), { numRuns: 500, seed: 14 })
 })

@@ -1,5 +1,5 @@
 import { createHmac, hkdfSync } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { hkdfSha256, hmacSha256 } from '../../primitives/hmac.ts'
 
@@ -12,7 +12,7 @@ t.test("hmacSha256 equals Node's HMAC", async (t) => {
       .digest()
       .equals(hmacSha256(key, a, b)),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
 })
 
 t.test('hkdfSha256 refuses a secret that is not bytes', async (t) => {
@@ -30,5 +30,5 @@ t.test("hkdfSha256 equals Node's HKDF", async (t) => {
         hkdfSha256(secret, salt, info),
       ),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -29,7 +29,7 @@ t.test('the quorum table is the published one, and two quorums always share an h
   t.same([1, 2, 3, 4, 5, 6, 7].map((n) => [n, commitQuorum(n), faultyMax(n), certificateQuorum(n)]), [
     [1, 1, 0, 1], [2, 2, 0, 2], [3, 2, 0, 2], [4, 3, 1, 3], [5, 3, 1, 4], [6, 4, 1, 4], [7, 4, 2, 5],
   ])
-  fc.assert(fc.property(fc.integer({ min: 1, max: 64 }), (n) => {
+  await fc.assert(fc.property(fc.integer({ min: 1, max: 64 }), (n) => {
     const [f, quorum] = [faultyMax(n), certificateQuorum(n)]
     return 2 * quorum - n > f && quorum <= n - f && quorum >= commitQuorum(n)
   }), { numRuns: 64, seed: 7 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { fromHex, toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -15,7 +15,7 @@ const holds = (of: RequestAuth, method = 'access_audit', given: unknown = params
 
 t.test('what is not a signed request is refused in one way', async (t) => {
   for (const bad of ['', 'zz', hex.toUpperCase(), hex.slice(2), `${hex}00`, '00'.repeat(600)]) t.throws(() => decodeRequestAuth(bad), { code: 'REQUEST_AUTH_INVALID' })
-  fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'0123456789abcdefg') }), (text) => {
+  await fc.assert(fc.property(fc.string({ unit: fc.constantFrom(...'0123456789abcdefg') }), (text) => {
     try {
       return toHex(encode(requestAuth, decodeRequestAuth(text))) === text
     } catch (error) {
@@ -54,7 +54,7 @@ t.test('canonical JSON: one text per value', async (t) => {
   for (let i = 0; i < 100_000; i++) deep = [deep]
   t.throws(() => canonicalJson(deep), { code: 'REQUEST_PARAMS_INVALID' }, 'deep nesting is refused, not followed')
   const json = fc.letrec((tie) => ({ value: fc.oneof({ maxDepth: 4 }, fc.constant(null), fc.boolean(), fc.maxSafeInteger(), fc.string(), fc.array(tie('value'), { maxLength: 4 }), fc.dictionary(fc.string(), tie('value'), { maxKeys: 4 })) })).value
-  fc.assert(fc.property(json, (value) => {
+  await fc.assert(fc.property(json, (value) => {
     const text = canonicalJson(value)
     return canonicalJson(JSON.parse(text)) === text
   }), { numRuns: 1000, seed: 6 })

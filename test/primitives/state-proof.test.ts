@@ -1,5 +1,5 @@
 import t from 'tap'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createHash } from 'node:crypto'
 import { toHex, utf8Bytes } from '../../primitives/bytes.ts'
 import { decode, encode } from '../../primitives/codec.ts'
@@ -72,7 +72,7 @@ t.test('absence cannot be forged: not by a leaf elsewhere, not by cutting a path
 })
 
 t.test('every key proves present or absent, proofs survive encoding, and no single flipped bit of proof, root, key or value passes', async (t) => {
-  fc.assert(fc.property(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 80 }), fc.nat(), (count, n, spot) => {
+  await fc.assert(fc.property(fc.integer({ min: 0, max: 60 }), fc.integer({ min: 0, max: 80 }), fc.nat(), (count, n, spot) => {
     const { root, proof } = tree(count)
     const value = n < count ? valueOf(n) : undefined
     const made = proof(n)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { encode } from '../../primitives/codec.ts'
@@ -81,7 +81,7 @@ t.test('no flipped bit leaves a valid signed transaction, and none crashes the r
 
 t.test('whatever decodes encodes to the very same bytes; everything else has a code', async (t) => {
   const edits = fc.array(fc.record({ at: fc.nat(good.bytes.length - 1), value: fc.nat(255) }), { minLength: 1, maxLength: 6 })
-  fc.assert(fc.property(edits, fc.nat(3), (list, cut) => {
+  await fc.assert(fc.property(edits, fc.nat(3), (list, cut) => {
     const bytes = Uint8Array.from(good.bytes.subarray(0, good.bytes.length - (cut === 3 ? 9 : 0)))
     for (const { at, value } of list) if (at < bytes.length) bytes[at] = value
     try {
@@ -91,7 +91,7 @@ t.test('whatever decodes encodes to the very same bytes; everything else has a c
       return /^(CODEC|TX)_/.test(errorCode(error) ?? '')
     }
   }), { numRuns: 4000, seed: 20261121 })
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => /^(CODEC|TX)_/.test(codeOf(bytes) ?? '')), { numRuns: 2000, seed: 3 })
+  await fc.assert(fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => /^(CODEC|TX)_/.test(codeOf(bytes) ?? '')), { numRuns: 2000, seed: 3 })
 })
 
 t.test('a decoded transaction tells, as views, what was put in, though its bytes lie somewhere in a larger buffer', async (t) => {

@@ -1,6 +1,6 @@
 // Attestations and the proofs made from them, with the real library.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
 import {
@@ -84,7 +84,7 @@ t.test('a range compares as the numbers do', async (t) => {
       holds(`between ${limit} and ${limit}`) === (value === limit)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, SEEDED))
+  await t.resolves(fc.assert(property, SEEDED))
 })
 
 t.test('statements in words', async (t) => {
@@ -148,7 +148,7 @@ t.test('text that is no proof gets a typed refusal', async (t) => {
   t.throws(() => readChallenge(newChallenge(parseStatement('over 18')).slice(0, -4)), {
     code: 'FACT_INPUT_INVALID',
   })
-  const codes = fc.sample(fc.oneof(fc.base64String(), fc.string()), SEEDED).map((text) => {
+  const codes = (await fc.sample(fc.oneof(fc.base64String(), fc.string()), SEEDED)).map((text) => {
     try {
       return readProof(`stele-proof-1.${text}`)
     } catch ({ code }) {

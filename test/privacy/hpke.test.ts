@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { equalBytes, fromHex, toHex } from '../../primitives/bytes.ts'
 import * as library from '../../privacy/hpke-browser.ts'
@@ -14,21 +14,14 @@ for (const [name, sender, recipient] of [
   ['Node', library, native],
 ]) {
   t.test(`${name} opens what the other sealed, unless a bit has changed`, async (t) => {
-    const property = fc.asyncProperty(
-      key,
-      bytes,
-      bytes,
-      fc.nat(),
-      async (secret, info, plain, at) => {
-        const sealed = await sender.sealBase(sender.publicKeyOf(secret), info, plain)
-        const opened = await recipient.openBase(secret, info, sealed)
-        sealed[(at >> 3) % sealed.length] ^= 1 << (at & 7)
-        return (
-          equalBytes(opened, plain) &&
-          (await recipient.openBase(secret, info, sealed)) === undefined
-        )
-      },
-    )
+    const property = fc.property(key, bytes, bytes, fc.nat(), async (secret, info, plain, at) => {
+      const sealed = await sender.sealBase(sender.publicKeyOf(secret), info, plain)
+      const opened = await recipient.openBase(secret, info, sealed)
+      sealed[(at >> 3) % sealed.length] ^= 1 << (at & 7)
+      return (
+        equalBytes(opened, plain) && (await recipient.openBase(secret, info, sealed)) === undefined
+      )
+    })
     const secret = new Uint8Array(32).fill(7)
     const empty = new Uint8Array(0)
     await fc.assert(property, { seed: 1, numRuns: 40, examples: [[secret, empty, empty, 0]] })

@@ -1,5 +1,5 @@
 // Goal: masks cancel in the sum of all, and what somebody sees who misses one secret fits any counts of the others equally well. Method: algebra over random counts; a frequency test; bad keys.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { x25519 } from '@noble/curves/ed25519.js'
 import t from 'tap'
 import { addVectors, maskCounts, pairMask, sharedSecret } from '../../privacy/masks.ts'
@@ -22,7 +22,7 @@ t.test('both sides of a pair find the same secret, which others do not; keys of 
 })
 
 t.test('masks cancel in the sum of all contributors, from two to seven, also where counts wrap', async () => {
-  fc.assert(fc.property(fc.integer({ min: 2, max: 7 }), fc.integer({ min: 1, max: 40 }), fc.infiniteStream(fc.integer({ min: 0, max: 0xffff_ffff })), (count, length, stream) => {
+  await fc.assert(fc.property(fc.integer({ min: 2, max: 7 }), fc.integer({ min: 1, max: 40 }), fc.iterator(fc.integer({ min: 0, max: 0xffff_ffff }), { minLength: Infinity }), (count, length, stream) => {
     const members = Array.from({ length: count }, (_, i) => 3 * i + 1)
     const counts = members.map(() => Uint32Array.from({ length }, () => stream.next().value))
     const masked = counts.map((own, i) => maskCounts(own, members[i]!, masksOf(members[i]!, members, length)))
@@ -31,7 +31,7 @@ t.test('masks cancel in the sum of all contributors, from two to seven, also whe
 })
 
 t.test('what member 2 sees of members 1 and 3 fits every split of the same sum', async (t) => {
-  fc.assert(fc.property(fc.array(fc.tuple(fc.nat(1_000), fc.nat(1_000), fc.nat(1_000)), { minLength: 1, maxLength: 30 }), (cells) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(fc.nat(1_000), fc.nat(1_000), fc.nat(1_000)), { minLength: 1, maxLength: 30 }), (cells) => {
     const members = [1, 2, 3]
     const length = cells.length
     const [one, three] = [Uint32Array.from(cells, ([a]) => a), Uint32Array.from(cells, ([, b]) => b)]

@@ -1,6 +1,6 @@
 // The pack format and its key shares, without a network.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { BLOB_LIMITS, chunkCount } from '../../privacy/blob.ts'
@@ -51,7 +51,7 @@ t.test(
   'a proof holds for its slots only, and its length tells nothing about the others',
   async (t) => {
     const leavesOf = (slots) => slots.map((slot) => bytes(`leaf ${slot}`))
-    for (const [used, some] of fc.sample(slotSets, { seed: 1, numRuns: 100 })) {
+    for (const [used, some] of await fc.sample(slotSets, { seed: 1, numRuns: 100 })) {
       const tree = slotTree(bytes('seed'), used, leavesOf(used))
       const proof = tree.prove(some)
       const alone = slotTree(bytes('seed'), some, leavesOf(some)).prove(some)
@@ -71,7 +71,7 @@ t.test(
 )
 
 t.test('served entries open to what was stored, and a descriptor key opens no body', async (t) => {
-  for (const [used, slots] of fc.sample(slotSets, { seed: 2, numRuns: 20 })) {
+  for (const [used, slots] of await fc.sample(slotSets, { seed: 2, numRuns: 20 })) {
     const { blob, root } = encryptPack(
       PACK,
       bytes('seed'),
@@ -149,7 +149,7 @@ async function deal(used, holders, threshold) {
 
 t.test('any t holders give the keys, and fewer give none', async (t) => {
   const sizes = fc.constantFrom([1, 1], [2, 2], [3, 3], [4, 3], [5, 4], [7, 5])
-  for (const [[used, slots], [holders, threshold], first] of fc.sample(
+  for (const [[used, slots], [holders, threshold], first] of await fc.sample(
     fc.tuple(slotSets, sizes, fc.nat(6)),
     { seed: 3, numRuns: 30 },
   )) {

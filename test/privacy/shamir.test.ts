@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as library from 'shamir-secret-sharing'
 import t from 'tap'
 import { systemRandom } from '../../host/system.ts'
@@ -9,7 +9,7 @@ t.test(
   'shares are interchangeable with those of the library that released clients use',
   async () => {
     const secrets = fc.uint8Array({ minLength: 32, maxLength: 32 })
-    const property = fc.asyncProperty(
+    const property = fc.property(
       secrets,
       fc.integer({ min: 2, max: 43 }),
       fc.nat(21),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { ed25519, x25519 } from '@noble/curves/ed25519.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { fromSigningKey, fromSigningSeed, publicKeyOf } from '../../privacy/x25519-keys.ts'
 
@@ -13,7 +13,7 @@ t.test('the keys equal those of @noble/curves', async (t) => {
     assert.deepEqual(fromSigningKey(signingKey), toMontgomery(signingKey))
   })
   const examples = [0, 255].map((byte) => [new Uint8Array(32).fill(byte)])
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 50, examples }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 50, examples }))
 })
 
 t.test('bytes that are the key of no seed have no X25519 form', async (t) => {

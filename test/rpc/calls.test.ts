@@ -1,6 +1,6 @@
 // The OpenRPC document describes every contract call, and a sender learns which argument is wrong.
 // test/helpers/worlds/documented-outcomes.ts compares its events and codes with real receipts.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { Packr } from 'msgpackr'
 import t from 'tap'
 import { Check } from 'typebox/value'
@@ -191,5 +191,5 @@ t.test('cut bytes get a fault, and altered ones never throw', async (t) => {
       )
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 83, numRuns: 1000 }))
+  await t.resolves(fc.assert(property, { seed: 83, numRuns: 1000 }))
 })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { methodList } from '../../rpc/methods/index.ts'
 import { createServer, fakePorts } from './support.ts'
@@ -19,12 +19,11 @@ function isAnswer(value: unknown): boolean {
 t.test('any bytes get a well-formed answer or none, and never an internal error', async (t) => {
   const server = createServer({}, fakePorts())
   t.teardown(() => server.stop())
-  const check = fc.asyncProperty(text, async (payload) => {
+  const check = fc.property(text, async (payload) => {
     const { statusCode, body } = await server.app.inject({ method: 'POST', url: '/rpc', headers: { 'content-type': 'application/json' }, payload })
     if (statusCode === 204) return body === ''
     const value: unknown = JSON.parse(body)
     return statusCode === 200 && (Array.isArray(value) ? value.length > 0 && value.every(isAnswer) : isAnswer(value))
   })
-  const { failed, counterexample } = await fc.check(check, { numRuns: 800, seed })
-  t.notOk(failed, `seed ${seed}: ${JSON.stringify(counterexample)}`)
+  await t.resolves(fc.assert(check, { numRuns: 800, seed }), `seed ${seed}`)
 })

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Value } from 'typebox/value'
 import { backupOptions, placeOf } from '../../cli/commands/backup/options.ts'
@@ -300,5 +300,5 @@ t.test('escaped text is read back, and a cut document is refused', async (t) => 
     const isRefused = parseXml(xml.subarray(0, cut % xml.length)) === undefined
     return isRefused && parseXml(xml).children[0].text === text
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  await t.resolves(fc.assert(property, { seed: 1 }))
 })

@@ -4,7 +4,7 @@ import { hash } from 'node:crypto'
 import { cpSync, readFileSync, statSync, writeFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ObjectLog } from '../../storage/object-log.ts'
 import { HEADER_BYTES } from '../../storage/segment-format.ts'
@@ -87,9 +87,8 @@ t.test(
     })
     let kills = 0
     let marks = 100
-    for (const [round, group] of fc
-      .sample(changes, { seed: 93, numRuns: 60, unbiased: true })
-      .entries()) {
+    const groups = await fc.sample(changes, { seed: 93, numRuns: 60, plugins: [fc.unbiased()] })
+    for (const [round, group] of groups.entries()) {
       let left = Infinity
       const log = await open(directory, () => assert.ok(left-- > 0))
       left = round % 20

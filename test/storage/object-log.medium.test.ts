@@ -14,7 +14,7 @@ import {
 import assert from 'node:assert/strict'
 import { basename, join } from 'node:path'
 import { createInterface } from 'node:readline'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ObjectLog } from '../../storage/object-log.ts'
 import { HEADER_BYTES, SLOTS, TABLE_BYTES } from '../../storage/segment-format.ts'
@@ -230,7 +230,7 @@ t.test(
     const group = fc.uniqueArray(change, { selector: ([n]) => n, minLength: 1, maxLength: 5 })
     let runs = 0
     let checked = 0
-    const property = fc.asyncProperty(
+    const property = fc.property(
       fc.array(group, { minLength: 4, maxLength: 8 }),
       fc.nat(),
       async (groups, seed) => {

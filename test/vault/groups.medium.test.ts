@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { cpSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toHex } from '../../primitives/bytes.ts'
 import { indexBytes } from '../../vault/blobs/blob-file.ts'
@@ -74,7 +74,7 @@ t.test('a table survives any one flipped byte', async (t) => {
       assert.deepEqual(read, members)
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 93 }))
+  await t.resolves(fc.assert(property, { seed: 93 }))
 })
 
 for (const then of ['runs on', 'restarts', 'loses its disk', 'gets an old disk'])

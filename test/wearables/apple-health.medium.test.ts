@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { BATCH_POINTS_MAX, reportWearableFile } from '../../add-ons/devices/interop/read.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
@@ -131,7 +131,7 @@ t.test('any records come back, in any encoding and chunks', async (t) => {
     (text) => gzipSync(text),
     (text) => Buffer.from(`\ufeff${text}`, 'utf16le'),
   )
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(record, { maxLength: 200, size: 'max' }),
     encode,
     fc.integer({ min: 50, max: 999 }),

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { TimeZone } from '../../add-ons/devices/interop/times.ts'
 import { CORPUS_ABSENT, corpusPath } from '../helpers/corpus.ts'
@@ -115,7 +115,7 @@ t.test('a damaged heading does not make a table vanish', async (t) => {
 t.test('every locale gives the same points', async (t) => {
   const day = fc.tuple(fc.integer({ min: 0, max: 60_000 }), fc.integer({ min: 400, max: 1500 }))
   const locale = fc.constantFrom('en-US', 'en-GB', 'de-DE', 'fr-FR', 'de-CH', 'sv-SE', 'nl-NL')
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(day, { minLength: 1 }),
     locale,
     fc.constantFrom(',', ';', '\t'),
@@ -160,7 +160,7 @@ t.test('a local time gives an instant at which the clocks show it', async (t) =>
       const local = shown(Date.UTC(2025, 0) + halfHours * 1_800_000)
       return shown(zone.instant(local)) === local
     })
-    t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 500 }), timeZone)
+    await t.resolves(fc.assert(property, { seed: 3, numRuns: 500 }), timeZone)
   }
   const berlin = new TimeZone('Europe/Berlin')
   t.equal(berlin.instant(Date.UTC(2025, 2, 30, 2, 30)), Date.UTC(2025, 2, 30, 1, 30), 'skipped')

@@ -1,6 +1,6 @@
 // The exports of LibreView and Dexcom Clarity, in their regional forms.
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readWearable } from '../helpers/inputs/wearable-files.ts'
 
@@ -55,7 +55,7 @@ const REGIONS = [
 
 t.test('any readings come back from each regional form', async (t) => {
   const reading = fc.tuple(fc.nat(300 * 1440), fc.integer({ min: 40, max: 270 }))
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.uniqueArray(reading, { selector: ([minute]) => minute, minLength: 1 }),
     fc.constantFrom(...REGIONS),
     fc.constantFrom(',', ';', '\t'),

@@ -1,5 +1,5 @@
 import { globSync, readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { headerCheck, mappingOf } from '../../add-ons/devices/interop/omh-rules.ts'
 import { loadSchemas } from '../../add-ons/devices/interop/omh-schema-folders.ts'
@@ -80,7 +80,7 @@ t.test('a missing folder of schemas is named', withCorpus, async (t) => {
 })
 
 t.test('an array and NDJSON give the same points', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.integer({ min: 30, max: 220 }), { minLength: 1 }),
     async (rates) => {
       const all = rates.map((rate) =>
@@ -173,7 +173,7 @@ t.test('any JSON in any field gives finite points or one of our errors', async (
     ...during({ start_date_time, duration: { value: 1, unit: 'h' } }),
   })
   const keys = [...JSON.stringify(good).matchAll(/"(\w+)":/g)].map(([, key]) => key)
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom(...keys),
     fc.jsonValue({ maxDepth: 2 }),
     (key, other) =>

@@ -1,6 +1,6 @@
 import { once } from 'node:events'
 import type { AddressInfo } from 'node:net'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { answerer, ask, dial, listen } from '../../../cli/commands/network/channel.ts'
 import { formatCode, newCode, parseCode } from '../../../cli/commands/network/code.ts'
@@ -12,7 +12,7 @@ import { DEFAULT_PARAMETERS } from '../../../primitives/genesis.ts'
 import { createSigner } from '../../../primitives/signature.ts'
 
 const sixteen = fc.uint8Array({ minLength: 16, maxLength: 16 })
-const codes = fc.sample(
+const codes = await fc.sample(
   fc.record(
     {
       isFounding: fc.boolean(),

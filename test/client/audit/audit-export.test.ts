@@ -1,6 +1,6 @@
 // Audit entries as FHIR AuditEvents and as an accounting of disclosures.
 import { parse } from 'csv-parse/sync'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { auditEventOf, disclosureOf, formatAudit } from '../../../client/index.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -191,7 +191,7 @@ t.test('names and reasons stay text in a spreadsheet and in FHIR', async (t) => 
     'a',
   ]
   const text = fc.array(fc.constantFrom(...pieces), { maxLength: 5 }).map((each) => each.join(''))
-  const property = fc.asyncProperty(text, text, async (name, reason) => {
+  const property = fc.property(text, text, async (name, reason) => {
     const typed = entry({
       requester: { name, institution: name },
       source: { member: 1, institution: name },

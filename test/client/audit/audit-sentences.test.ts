@@ -1,5 +1,5 @@
 // The words of an audit entry, and that nothing a requester types can pass for more than a quotation.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { entryText, openedEntryText } from '../../../cli/support/text/audit-text.ts'
 import { auditSentence } from '../../../client/audit/sentence.ts'
@@ -150,7 +150,7 @@ t.test('typed text stays one quoted line', async (t) => {
       !/[\p{Cc}\p{Cf}\p{Zl}]/u.test(lines.join('') + openedEntryText(typed).replaceAll('\n', ''))
     )
   })
-  t.doesNotThrow(() => fc.assert(staysQuoted, { seed: 1, numRuns: 200 }))
+  await t.resolves(fc.assert(staysQuoted, { seed: 1, numRuns: 200 }))
 
   const details = { who: '', device: '', reason: 'x'.repeat(2000) }
   t.match(entryText(entry({ detailsState: 'open', details })), /reason "x{60}…"$/)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { visitText } from '../../../cli/support/text/audit-text.ts'
 import { groupVisits } from '../../../client/index.ts'
@@ -87,7 +87,7 @@ t.test('no decision and no record is hidden', async (t) => {
       )
     )
   }
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(fc.property(fc.array(one, { maxLength: 30, size: 'max' }), holds), { seed: 1 }),
   )
 })

@@ -1,6 +1,6 @@
 // A read of an outage enters the trail late. Ranges, order, exports and reviews use its true time.
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { keysFromSeeds } from '../../../client/account.ts'
 import { listAudit } from '../../../client/actions/list-audit.ts'
@@ -60,7 +60,7 @@ const trails = fc
   .map((delays) => delays.map((hours, at) => listed(at + 1, hours)).reverse())
 
 t.test('a range holds exactly the entries whose true time is in it', async (t) => {
-  const property = fc.asyncProperty(trails, fc.nat(30), fc.nat(30), async (items, from, span) => {
+  const property = fc.property(trails, fc.nat(30), fc.nat(30), async (items, from, span) => {
     const range = { sinceMs: from * HOUR_MS, untilMs: (from + span) * HOUR_MS }
     const pages = trailPages(clientOf(items), [ana], range, t.fail, { limit: 2 })
     const isInRange = ({ decision: { until } }) => until >= range.sinceMs && until < range.untilMs
@@ -81,7 +81,7 @@ t.test('sorting by true time keeps every entry, and the order of the ordinary on
     deepStrictEqual(sorted.filter(isOrdinary), entries.filter(isOrdinary))
     return sorted.every(({ timeMs }, at) => at === 0 || timeMs <= sorted[at - 1].timeMs)
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 98, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 98, numRuns: 100 }))
 })
 
 t.test('a pruned entry keeps its true time and its mark in both exports', async (t) => {

@@ -1,5 +1,5 @@
 // A chart as a FHIR Bundle, and as a table.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { chartTable, chartWarnings } from '../../../cli/support/text/chart-text.ts'
 import { chartBundle } from '../../../client/charts/bundle.ts'
@@ -91,7 +91,7 @@ t.test('any other content is wrapped, and cannot break out of its entry', async 
     )
   })
   const examples = [...tricky, invalidText].map((bytes) => [bytes])
-  t.doesNotThrow(() => fc.assert(roundTrips, { seed: 22, numRuns: 20, examples }))
+  await t.resolves(fc.assert(roundTrips, { seed: 22, numRuns: 20, examples }))
 })
 
 t.test('an empty Bundle is valid, and an incomplete one says so', async (t) => {

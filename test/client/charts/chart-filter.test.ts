@@ -1,5 +1,5 @@
 // Narrowing a chart by type, code and date.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { applyFilter, checkFilter } from '../../../client/charts/filter.ts'
 
@@ -87,7 +87,7 @@ t.test('filtering each hospital first gives the same as filtering the merged cha
     const once = applyFilter([...a, ...b], f)
     return staged.length === once.length && staged.every((each, i) => each === once[i])
   })
-  t.doesNotThrow(() => fc.assert(holds, { seed: 22, numRuns: 500 }))
+  await t.resolves(fc.assert(holds, { seed: 22, numRuns: 500 }))
 })
 
 t.test('an empty list and an impossible date are refused', async (t) => {

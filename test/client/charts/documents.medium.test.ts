@@ -1,5 +1,5 @@
 // Notes in HTML, C-CDA and RTF keep their meaning as text, in the SDK and on the command line.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { chartRows } from '../../../cli/support/text/chart-text.ts'
 import { attachmentOf, contentOf, filesIn, narrativeOf } from '../../../client/documents/content.ts'
@@ -139,7 +139,7 @@ t.test('any input gives only the allowed elements', async (t) => {
   const property = fc.property(fc.constantFrom('<html>', '{\\rtf1'), soup, (start, parts) =>
     contentOf({ bytes: Buffer.from(start + parts.join('')) }).note.every(isClean),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 4, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 4, numRuns: 300 }))
   t.match(noteText(narrativeOf(`${'<b>'.repeat(50_000)}deep`)), /deep$/)
 })
 

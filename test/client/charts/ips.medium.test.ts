@@ -1,7 +1,7 @@
 // A chart as an International Patient Summary. test/outside/validator.interop.ts gives it to HAPI.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   bundleEntries,
@@ -149,7 +149,7 @@ t.test('any chart keeps its current lists', async (t) => {
     if (ours !== theirs) throw new Error(`${ours}\nbecame\n${theirs}`)
   }
   const property = fc.property(fc.array(record, { maxLength: 20, size: 'max' }), keeps)
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300, includeErrorInReport: true }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }))
 })
 
 const folder = corpusPath('ips')

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { erasePatient } from '../../../client/actions/erasure/erase.ts'
 import { getChartLog } from '../../../client/actions/get-chart-log.ts'
@@ -138,32 +138,29 @@ t.test('a followed log equals the whole log, folded at once', async (t) => {
     pick: fc.nat(3),
     callers: fc.nat(2),
   })
-  const property = fc.asyncProperty(
-    fc.array(step, { maxLength: 40, size: 'max' }),
-    async (steps) => {
-      const { node, client } = ledger()
-      for (const [i, each] of steps.entries()) {
-        play(node, each, i + 1)
-        const calls = Array.from({ length: each.callers }, () => followChartLog(client, subject))
-        for (const log of await Promise.all(calls)) {
-          const { chart, rows } = log
-          for (let n = 1; n <= i + 1; n++) {
-            const tagged = chart.entries.filter(
-              (entry) => entry.state === 'live' && tagsOf(entry)[0][0] === n,
-            )
-            const found = newestTagged(log, bytes(16, n))
-            assert.ok(found === undefined ? tagged.length === 0 : tagged.includes(found))
-          }
-          assert.deepEqual(plain(chart), plain(foldChart(subject, node.rows)))
-          assert.deepEqual(
-            rows.map((row) => row.height),
-            [...node.rows, ...node.pending].map((row) => row.height),
+  const property = fc.property(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {
+    const { node, client } = ledger()
+    for (const [i, each] of steps.entries()) {
+      play(node, each, i + 1)
+      const calls = Array.from({ length: each.callers }, () => followChartLog(client, subject))
+      for (const log of await Promise.all(calls)) {
+        const { chart, rows } = log
+        for (let n = 1; n <= i + 1; n++) {
+          const tagged = chart.entries.filter(
+            (entry) => entry.state === 'live' && tagsOf(entry)[0][0] === n,
           )
+          const found = newestTagged(log, bytes(16, n))
+          assert.ok(found === undefined ? tagged.length === 0 : tagged.includes(found))
         }
+        assert.deepEqual(plain(chart), plain(foldChart(subject, node.rows)))
+        assert.deepEqual(
+          rows.map((row) => row.height),
+          [...node.rows, ...node.pending].map((row) => row.height),
+        )
       }
-      assert.deepEqual((await getChartLog(client, subject)).rows, [...node.rows, ...node.pending])
-    },
-  )
+    }
+    assert.deepEqual((await getChartLog(client, subject)).rows, [...node.rows, ...node.pending])
+  })
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 150 }))
 })
 

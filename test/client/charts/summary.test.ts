@@ -1,5 +1,5 @@
 // The reconciled summary of a chart.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { emergencyChartText } from '../../../cli/commands/emergency/emergency-text.ts'
 import { hitTable } from '../../../cli/commands/search/search-text.ts'
@@ -375,7 +375,7 @@ t.test('the order of records does not matter, and nothing current is dropped', a
       entries.filter(({ json }) => json.shows).every(isShown)
     )
   }
-  t.doesNotThrow(() => fc.assert(fc.property(charts, holds), { seed: 41, numRuns: 300 }))
+  await t.resolves(fc.assert(fc.property(charts, holds), { seed: 41, numRuns: 300 }))
 })
 
 t.test('no malformed resource throws, or prints as anything but words', async (t) => {
@@ -393,13 +393,13 @@ t.test('no malformed resource throws, or prints as anything but words', async (t
   }))
   const types =
     'Patient Observation DiagnosticReport Condition AllergyIntolerance MedicationStatement'
-  const reads = (...all) => {
+  const reads = (first, second) => {
     const list = types
       .split(' ')
-      .flatMap((resourceType) => all.map((json) => ({ ...json, resourceType })))
+      .flatMap((resourceType) => [first, second].map((json) => ({ ...json, resourceType })))
     return !/undefined|NaN|\[object|native code/.test(summaryPage(of(...list)))
   }
-  t.doesNotThrow(() => fc.assert(fc.property(object, object, reads), { seed: 41, numRuns: 200 }))
+  await t.resolves(fc.assert(fc.property(object, object, reads), { seed: 41, numRuns: 200 }))
 })
 
 t.test('placeholders of other systems are not read as facts', async (t) => {

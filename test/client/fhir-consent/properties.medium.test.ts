@@ -1,6 +1,6 @@
 // Random Consents: the round trip, and the compiled rules against a plain reading of the FHIR.
 import { deepStrictEqual, equal, ok } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { areRulesValid } from '../../../primitives/calls/directives/directives.ts'
 import {
@@ -116,8 +116,8 @@ const requests = fc.record({
   purpose: one('TREAT', 'BTG', 'CLINTRCH'),
 })
 
-const resources = fc
-  .sample(
+const resources = (
+  await fc.sample(
     fc.record({
       resourceType: one('Observation', 'Observation', 'Encounter'),
       id: one('x', 'y'),
@@ -129,21 +129,21 @@ const resources = fc
     }),
     { seed: 1, numRuns: 24 },
   )
-  .map((facts) => {
-    const { resourceType, id, date, author, encounter, code } = facts
-    const by = { reference: author }
-    const fields =
-      resourceType === 'Encounter'
-        ? { period: { start: date }, participant: [{ individual: by }], type: [loinc(code)] }
-        : {
-            effectiveDateTime: date,
-            performer: [by],
-            code: loinc(code),
-            encounter: { reference: encounter },
-          }
-    const meta = facts.topic && { security: [topic(facts.topic)] }
-    return { ...facts, entry: labelled({ resourceType, id, meta, ...fields }) }
-  })
+).map((facts) => {
+  const { resourceType, id, date, author, encounter, code } = facts
+  const by = { reference: author }
+  const fields =
+    resourceType === 'Encounter'
+      ? { period: { start: date }, participant: [{ individual: by }], type: [loinc(code)] }
+      : {
+          effectiveDateTime: date,
+          performer: [by],
+          code: loinc(code),
+          encounter: { reference: encounter },
+        }
+  const meta = facts.topic && { security: [topic(facts.topic)] }
+  return { ...facts, entry: labelled({ resourceType, id, meta, ...fields }) }
+})
 
 const ANCESTORS = { TREAT: ['TREAT'], BTG: ['BTG', 'ETREAT', 'TREAT'], CLINTRCH: ['HRESCH'] }
 const ACTION_CODES = {
@@ -224,7 +224,7 @@ t.test('compile, export and compile again gives the same terms', async (t) => {
     })
     deepStrictEqual(isKnown ? again : unordered(again), isKnown ? terms : unordered(terms))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 2, numRuns: 120 }))
+  await t.resolves(fc.assert(property, { seed: 2, numRuns: 120 }))
 })
 
 t.test('the compiled rules decide as a plain reading of the Consent does', async (t) => {
@@ -243,7 +243,7 @@ t.test('the compiled rules decide as a plain reading of the Consent does', async
       }
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 400 }))
+  await t.resolves(fc.assert(property, { seed: 3, numRuns: 400 }))
   t.ok(Math.min(...Object.values(seen)) > 2000, JSON.stringify(seen))
 })
 
@@ -273,7 +273,7 @@ t.test('a date opens if all of it is in the period, and closes if any of it is',
       equal(closes.rulingsOn(entry)[0].effect === 'deny', inside.some(Boolean), effectiveDateTime)
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 4, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { seed: 4, numRuns: 60 }))
 })
 
 t.test('a damaged Consent is compiled or refused with a path, and nothing else', async (t) => {
@@ -294,5 +294,5 @@ t.test('a damaged Consent is compiled or refused with a path, and nothing else',
       ok(refusal ? refusal.path.startsWith('Consent') : areRulesValid(compile(consent).terms.rules))
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 5, numRuns: 400 }))
+  await t.resolves(fc.assert(property, { seed: 5, numRuns: 400 }))
 })

@@ -1,6 +1,6 @@
 // How a search is split into groups of hospitals, and how their pages are joined.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { keysFromSeeds } from '../../../client/account.ts'
 import { oneTimeClient } from '../../../client/credentials/anonymous.ts'
@@ -59,7 +59,7 @@ t.test('groups fit, keep the order, and are as few as can be', async (t) => {
       }
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 231, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 231, numRuns: 300 }))
 })
 
 t.test('a batch of identifiers takes no more permits than one identifier', async (t) => {
@@ -73,7 +73,7 @@ t.test('a batch of identifiers takes no more permits than one identifier', async
       assert.ok(terms >= (sum(counts) <= 128 ? 16 : 4))
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 232, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 232, numRuns: 100 }))
 })
 
 t.test('ten full indexes take the permits that the sizing page states', async (t) => {
@@ -140,7 +140,7 @@ async function allPages(groups, limit) {
 }
 
 t.test('the pages of any groups are those of one permit', async (t) => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(fc.array(fc.nat(4), { minLength: 1, maxLength: 3 }), { minLength: 1, maxLength: 5 }),
     fc.integer({ min: 1, max: 9 }),
     fc.boolean(),

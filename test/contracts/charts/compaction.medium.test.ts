@@ -1,6 +1,6 @@
 // Compaction on a chain in memory: its rules, and what nodes and custodians must keep throughout.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compactionQueues, origins } from '../../../contracts/charts/compaction-tables.ts'
 import { originsRight } from '../../../contracts/charts/compaction.ts'
@@ -233,7 +233,7 @@ t.test('every copy of an entry is kept until its erasure, and no longer', async 
     }
   }
   const steps = fc.array(step, { minLength: 25, maxLength: 35 })
-  await fc.assert(fc.asyncProperty(steps, holds), { seed: 61, numRuns: 8 })
+  await fc.assert(fc.property(steps, holds), { seed: 61, numRuns: 8 })
 })
 
 t.test(

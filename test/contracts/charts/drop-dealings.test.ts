@@ -1,6 +1,6 @@
 // The dealings of replaced packs leave the state in steps, and no other dealing does.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { dropCursors } from '../../../contracts/charts/compaction-tables.ts'
 import { areKeysLost } from '../../../contracts/charts/losses.ts'
@@ -138,6 +138,6 @@ t.test(
       for (const { state, old } of made)
         assert.deepEqual(old.filter(isDealt), state === 'final' ? [] : old)
     }
-    fc.assert(fc.property(steps, holds), { seed: 102, numRuns: 6 })
+    await fc.assert(fc.property(steps, holds), { seed: 102, numRuns: 6 })
   },
 )

@@ -1,7 +1,7 @@
 // An original opens only with all its records, and a file with one of its citers. A model checks
 // that in small and in indexed charts, for every kind of request and for what gateways keep.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
@@ -152,7 +152,7 @@ t.test('decisions, key releases, watches and erasures follow the model', async (
     assert.equal(world.reader.get(alarmCounts, 1) ?? 0, 0)
   }
   const steps = fc.array(step, { minLength: 14, maxLength: 14 })
-  fc.assert(fc.property(fc.boolean(), steps, play), { seed: 58, numRuns: 24 })
+  await fc.assert(fc.property(fc.boolean(), steps, play), { seed: 58, numRuns: 24 })
   t.ok(
     Object.values(seen).every((count) => count > 5),
     JSON.stringify(seen),

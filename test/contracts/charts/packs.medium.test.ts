@@ -1,5 +1,5 @@
 // What the charts contract accepts into a chart, and what a chart request then opens.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { bytesToText, toHex } from '../../../primitives/bytes.ts'
 import { PAGE_LIMITS } from '../../../primitives/calls/charts/chart-requests.ts'
@@ -92,7 +92,7 @@ t.test('a decision opens exactly the entries that some consent covers', async (t
     fc.array(consent, { minLength: 1, maxLength: 5 }),
   )
   let opened = 0
-  for (const [labels, consents] of fc.sample(cases, { seed: 22, numRuns: 60 })) {
+  for (const [labels, consents] of await fc.sample(cases, { seed: 22, numRuns: 60 })) {
     const world = new ChartWorld()
     const entries = labels.map((each, i) => ({ ...each, name: `r${i}` }))
     world.store(entries)

@@ -1,6 +1,6 @@
 // A round does what its items would do one by one, and tells no patient about the others.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { estimateFractionOfRound } from '../../../client/packs/send-round.ts'
 import { readRows } from '../../../contracts/charts/read.ts'
@@ -92,7 +92,7 @@ t.test('each item gets the result and the rows that it would get alone', async (
     assert.deepEqual(...[followed, registered].map((all) => all.map(({ pack }) => toHex(pack))))
     for (const code of results) seen.add(code)
   })
-  fc.assert(property, { seed: 62, numRuns: 12 })
+  await fc.assert(property, { seed: 62, numRuns: 12 })
   t.same([...seen].sort(), ['ALONE', 'CHART_CHANGED', 'CHART_ERASED', 'OK'])
 })
 
@@ -135,7 +135,7 @@ t.test('a patient and her reader see the same, whoever else is in the round', as
   const property = fc.property(some, some, (before, after) =>
     assert.deepEqual(viewOf(before, after), alone),
   )
-  fc.assert(property, { seed: 62, numRuns: 15 })
+  await fc.assert(property, { seed: 62, numRuns: 15 })
 })
 
 t.test('without the secret, every bit of the results is a coin toss', async (t) => {
@@ -209,9 +209,9 @@ t.test('what the client puts into one round fits in a transaction', async (t) =>
     upTo(32),
     upTo(64),
     fc.boolean(),
-    (...sizes) => fill(...sizes) > 0,
+    (...sizes) => fill(...sizes.slice(0, 4)) > 0,
   )
-  fc.assert(property, { seed: 62, numRuns: 40 })
+  await fc.assert(property, { seed: 62, numRuns: 40 })
   t.equal(fill(1, 32, 4), 64, 'and so do 64 records with 32 tags each, among four members')
 })
 

@@ -1,5 +1,5 @@
 // Over random operations, balances + escrow + pool = minted - burned, and every statement adds up.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { addMonths } from '../../../contracts/coin/months.ts'
 import { supplyOf } from '../../../contracts/coin/movements.ts'
@@ -120,7 +120,7 @@ t.test('no operation makes or loses a coin', { timeout: 600_000 }, async (t) => 
     return accounts.every((account) => statementSum(world, account) === world.balance({ account }))
   }
   const steps = fc.array(step, { minLength: 100, maxLength: 140 })
-  fc.assert(fc.property(steps, holds), { seed: 30, numRuns: 12 })
+  await fc.assert(fc.property(steps, holds), { seed: 30, numRuns: 12 })
   t.same(
     names.filter((name) => !succeeded.has(name)),
     ['wait', 'vote'],

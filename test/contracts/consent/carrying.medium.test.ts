@@ -1,5 +1,5 @@
 // An institution carries refusals to a new account, and can open nothing with that.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compileDirective } from '../../../client/directives/choices.ts'
 import { findMeanings, openMeanings, sealMeanings } from '../../../client/directives/meanings.ts'
@@ -157,7 +157,7 @@ t.test('no terms that an institution carries open a record', async (t) => {
     if (after.length < before.length) closings++
     return after.every((name) => before.includes(name))
   })
-  fc.assert(property, { seed: 146, numRuns: 60 })
+  await fc.assert(property, { seed: 146, numRuns: 60 })
   t.ok(closings > 0)
 })
 
@@ -197,7 +197,7 @@ t.test('a restated refusal is exact, or closes at least as much to readers', asy
       copies.every(({ rules }) => areRulesValid(rules)) && [READ, BREAK_GLASS, COLLECT].every(holds)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 146, numRuns: 2_000 }))
+  await t.resolves(fc.assert(property, { seed: 146, numRuns: 2_000 }))
 })
 
 t.test(

@@ -1,5 +1,5 @@
 // Directives in the access decision, on a chain in memory.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { recheck } from '../../../contracts/index.ts'
 import { directiveMatcher } from '../../../primitives/calls/directives/directive-matcher.ts'
@@ -268,6 +268,6 @@ t.test('missing labels never open more, and the overall ruling is never wrong', 
       return overall === 'permit' || known !== 'permit'
     },
   )
-  fc.assert(property, { seed: 23, numRuns: 20_000 })
+  await fc.assert(property, { seed: 23, numRuns: 20_000 })
   t.ok(seen.has('permit deny') && seen.has('permit permit') && seen.has('permit none'))
 })

@@ -1,6 +1,6 @@
 // From protocol 5 on, break-glass opens marked entries of the patients whom the default covers.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
@@ -259,8 +259,8 @@ t.test(
         for (const each of s.group(s.own).length > 1 ? [s.own, s.other] : [s.own])
           assert.deepEqual(openVersions(s.world, each, 5), openVersions(s.world, each, 4))
       })
-      t.doesNotThrow(
-        () => fc.assert(property, { seed: 153, numRuns: bySize({ usual: 6, full: 100 }) }),
+      await t.resolves(
+        fc.assert(property, { seed: 153, numRuns: bySize({ usual: 6, full: 100 }) }),
         name,
       )
     }

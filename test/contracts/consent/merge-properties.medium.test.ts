@@ -1,5 +1,5 @@
 // Seeded runs of merges, unmerges, claims and directives: no change of links opens a record.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decideUse } from '../../../contracts/access/authority.ts'
 import { readChart } from '../../../contracts/charts/read.ts'
@@ -114,6 +114,6 @@ t.test('links open nothing, carry every refusal, and need both wallets', async (
   const counts = { closed: 0 }
   const steps = fc.array(step, { minLength: 16, maxLength: 30 })
   const property = fc.property(steps, (each) => play(each, counts).length === 0)
-  fc.assert(property, { seed: 64, numRuns: bySize({ usual: 30, full: 1000 }) })
+  await fc.assert(property, { seed: 64, numRuns: bySize({ usual: 30, full: 1000 }) })
   t.ok(counts.closed > 10, `${counts.closed} merges closed records`)
 })

@@ -1,5 +1,5 @@
 // Every sharing can be stopped, stopping opens nothing, and the limits that stay are no refusal.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { decideUse } from '../../../contracts/access/authority.ts'
 import { collectionRefusal } from '../../../contracts/access/writes.ts'
@@ -136,7 +136,7 @@ t.test('a stop always succeeds, and opens nothing to anyone', async (t) => {
   const property = fc.property(fc.array(anyStep, { minLength: 5, maxLength: 10 }), (steps) =>
     play(scene, steps, counts),
   )
-  fc.assert(property, { seed: 109, numRuns: bySize({ usual: 40, full: 1000 }) })
+  await fc.assert(property, { seed: 109, numRuns: bySize({ usual: 40, full: 1000 }) })
   t.ok(counts.closing >= 10, `${counts.closing} stops closed something`)
 })
 

@@ -1,5 +1,5 @@
 // A proof of a credential gives an account for one request, and nothing else does.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { withLibrary } from '#bbs'
 import * as tables from '../../../contracts/credentials/tables.ts'
@@ -161,7 +161,7 @@ t.test('a damaged proof never throws, and does not change later verdicts', async
   const world = new CredentialWorld()
   const item = presentationItem(world.anchors, world.prove(world.issue('lee')).args)
   const damage = fc.tuple(fc.nat(967), fc.constantFrom(1, 8, 64), fc.constantFrom(0x7f, 0xff))
-  fc.assert(
+  await fc.assert(
     fc.property(damage, ([at, length, byte]) => {
       const signature = item.signature.slice().fill(byte, at, at + length)
       return (

@@ -1,5 +1,5 @@
 // The merge plan keeps segments few and within their size, at a bounded cost in rewriting.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { planMerge, SMALL_SEGMENTS_MAX, WEIGHT_MAX } from '../../../custodian/search/merge-plan.ts'
 
@@ -34,7 +34,7 @@ t.test('any sequence settles with few small segments, none stale, and nothing lo
       !segments.some(({ stale }) => stale)
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 24, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 24, numRuns: 300 }))
 })
 
 t.test('ten thousand small imports rewrite each posting a bounded number of times', async (t) => {

@@ -3,7 +3,7 @@ import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
 import { Command } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parse } from 'yaml'
 import { register } from '../../../cli/commands/deidentify/deidentify.ts'
@@ -277,7 +277,7 @@ t.test('ordinary columns lose nothing on the way to Safe Harbor', async (t) => {
 
 t.test('a proposal shows no rare value and no exact extreme', async (t) => {
   const measurement = fc.integer({ min: -9e6, max: 9e6 }).map((whole) => `${whole}.25`)
-  for (const cells of fc.sample(fc.uniqueArray(measurement, { minLength: 3 }), {
+  for (const cells of await fc.sample(fc.uniqueArray(measurement, { minLength: 3 }), {
     seed: 1,
     numRuns: 6,
   })) {
@@ -293,7 +293,7 @@ t.test('a proposal shows no rare value and no exact extreme', async (t) => {
 t.test('YAML reads any quoted text back', async (t) => {
   const unit = fc.oneof(fc.nat(0xff), fc.nat(0x10ffff)).map((code) => String.fromCodePoint(code))
   const isReadBack = (text) => parse(`- ${quote(text)}`)[0] === text
-  t.doesNotThrow(() => fc.assert(fc.property(fc.string({ unit }), isReadBack), { seed: 1 }))
+  await t.resolves(fc.assert(fc.property(fc.string({ unit }), isReadBack), { seed: 1 }))
 })
 
 t.test('a steward can allow a rare value and omit a shared one', async (t) => {
@@ -438,7 +438,7 @@ t.test('a proposal earns Safe Harbor only when each of its columns is confirmed'
   const [source, mapping] = saveColumns(UNSUSPECTED)
   const proposal = parse(read((await run(source, mapping)).proposal))
   const names = Object.keys(UNSUSPECTED)
-  const subsets = fc.sample(fc.subarray(names), { seed: 1, numRuns: 8 })
+  const subsets = await fc.sample(fc.subarray(names), { seed: 1, numRuns: 8 })
   for (const confirmed of [[], names, ...subsets]) {
     const columns = proposal.columns.map((column) =>
       confirmed.includes(column.name) ? { ...column, confirmed: true } : column,
@@ -497,7 +497,7 @@ t.test('a column of yes and no keeps both values, however rare one is', async (t
     fc.integer({ min: 1, max: 40 }),
     fc.boolean(),
   )
-  const samples = fc.sample(counts, { seed: 1, numRuns: pairs.length })
+  const samples = await fc.sample(counts, { seed: 1, numRuns: pairs.length })
   for (const [at, [few, many, isSwapped]] of samples.entries()) {
     const [rare, usual] = isSwapped ? pairs[at].split(' ').reverse() : pairs[at].split(' ')
     const cells = [...times(many, () => usual), ...times(few, () => rare)]

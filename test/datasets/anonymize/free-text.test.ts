@@ -2,7 +2,7 @@
 // All examples are made up and model-labelled.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { formatDeidentifyReport } from '../../../cli/commands/deidentify/deidentify-text.ts'
 import { deidentifyFiles } from '../../../datasets/anonymize/deidentify-files.ts'
@@ -87,9 +87,9 @@ t.test(
     const note = fc
       .tuple(fc.constantFrom(...TEMPLATES), word, word, fc.constantFrom(...CASES))
       .map(([template, given, family, spell]) => spell(template.replace('@', `${given} ${family}`)))
-    t.doesNotThrow(() => fc.assert(fc.property(note, isFreeText), { seed: 1, numRuns: 2_000 }))
+    await t.resolves(fc.assert(fc.property(note, isFreeText), { seed: 1, numRuns: 2_000 }))
     const planted = fc.tuple(note, fc.nat(LABELS.length), fc.integer({ min: 1, max: 9 }))
-    for (const [text, at, repeats] of fc.sample(planted, { seed: 2, numRuns: 10 })) {
+    for (const [text, at, repeats] of await fc.sample(planted, { seed: 2, numRuns: 10 })) {
       const around = (cell) =>
         Array(10)
           .fill(LABELS)

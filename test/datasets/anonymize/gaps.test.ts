@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   anonymize,
@@ -144,5 +144,5 @@ t.test('every cell is true of its row, and the kernel finds that row its class',
       assert.deepEqual(located.slice(0, 2), [x, y])
     }
   })
-  fc.assert(property, { seed: 44, numRuns: bySize({ usual: 200, full: 5_000 }) })
+  await fc.assert(property, { seed: 44, numRuns: bySize({ usual: 200, full: 5_000 }) })
 })

@@ -1,7 +1,7 @@
 // `--algorithm local` with weights and limits, and the report's comparison with the original.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { runCli } from '../../../main/cli.ts'
 import { formatSummary } from '../../../cli/support/summary-text.ts'
@@ -150,7 +150,7 @@ t.test('distributions add up, and name no value that fewer than k rows have', as
   const decimal = fc.integer({ min: -500, max: 500 }).map((units) => (units / 100).toFixed(2))
   const row = fc.tuple(fc.nat(15).map(String), decimal, day)
   const rows = fc.array(row, { minLength: 5, maxLength: 120, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(rows, fc.integer({ min: 1, max: 5 }), (all, k) => {
       const columns = ['categorical', 'decimal', 'date'].map((type, at) => [
         type,

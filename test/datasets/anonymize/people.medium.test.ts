@@ -2,7 +2,7 @@
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Command } from 'commander'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { register } from '../../../cli/commands/anonymize.ts'
 import { anonymize, checkRelease } from '../../../contracts/anonymization/kernel/index.ts'
@@ -87,7 +87,10 @@ const settings = fc.record({
 t.test('every class has k people, and no range ends at the age of fewer', async (t) => {
   const cases = fc.tuple(fc.array(person, { minLength: 12, maxLength: 40, size: 'max' }), settings)
   const faults = []
-  for (const [people, { k, qi, more, hasLimit }] of fc.sample(cases, { seed: 99, numRuns: 25 })) {
+  for (const [people, { k, qi, more, hasLimit }] of await fc.sample(cases, {
+    seed: 99,
+    numRuns: 25,
+  })) {
     const rows = people.flatMap(({ age, town, visits: own }, who) =>
       own.map(({ isNamed, ...visit }) => ({
         patient_id: isNamed ? `P${who}` : '',
@@ -139,7 +142,7 @@ t.test('the latest start of k people is what a plain search finds', async (t) =>
         new Set(list.slice(start, end).filter((each) => each >= 0)).size >= k
       return found === times(end, hasEnough).lastIndexOf(true)
     })
-  t.doesNotThrow(() =>
+  await t.resolves(
     fc.assert(fc.property(persons, fc.integer({ min: 1, max: 4 }), agrees), { seed: 1 }),
   )
 })
@@ -246,10 +249,12 @@ t.test("a visit's number is not taken for the person's without a warning", async
 
 t.test('different people who share values by chance cause no warning', async (t) => {
   const resident = fc.record({ day: fc.nat(20_000), sex: fc.constantFrom('F', 'M') })
-  const rows = fc.sample(fc.noBias(resident), { seed: 1, numRuns: 2_000 }).map(({ day, sex }) => {
-    const born = new Date(day * 86_400_000).toISOString().slice(0, 10)
-    return { born, sex, year: born.slice(0, 4), reason: 'flu' }
-  })
+  const rows = (await fc.sample(fc.noBias(resident), { seed: 1, numRuns: 2_000 })).map(
+    ({ day, sex }) => {
+      const born = new Date(day * 86_400_000).toISOString().slice(0, 10)
+      return { born, sex, year: born.slice(0, 4), reason: 'flu' }
+    },
+  )
   t.strictSame(warned(await make(rows)), [])
   t.strictSame(warned(await make(rows, '--qi', 'year')), [])
 })

@@ -1,7 +1,7 @@
 // The commands give the same bytes for a table or hierarchy however it was saved.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { runCli } from '../../../main/cli.ts'
 import { formatReading } from '../../../cli/support/options/table-options.ts'
@@ -182,7 +182,7 @@ t.test(
     }
     const { source } = sourceOf('', { k: 2, qi: ['age'], missing: 'keep' })
     await fc.assert(
-      fc.asyncProperty(fc.array(cell, { minLength: 4, maxLength: 30 }), async (cells) => {
+      fc.property(fc.array(cell, { minLength: 4, maxLength: 30 }), async (cells) => {
         const bytes = [
           Buffer.from(['id,age', ...[...cells, '', '50'].map((each) => `x,${each}`)].join('\n')),
         ]

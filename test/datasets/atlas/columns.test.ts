@@ -1,7 +1,7 @@
 // An ATLAS definition as the outcome or a covariate of a study.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { importColumn } from '../../../add-ons/studies/datasets/atlas/import-column.ts'
 import { dayNumber } from '../../../add-ons/studies/datasets/days.ts'
@@ -147,7 +147,7 @@ t.test(
       return { event: 'diagnosis', terms: [code], namedTerms: [code], looseTerms: [code], start }
     }
     const charts = fc.array(fc.array(event, { maxLength: 6 }), { minLength: 20, maxLength: 20 })
-    const property = fc.asyncProperty(definitions, charts, async (definition, patients) => {
+    const property = fc.property(definitions, charts, async (definition, patients) => {
       const shared = { window: { from: 1, to: 10 }, entries: { events, ...definition } }
       const columns = [
         { name: 'a', kind: 'days', step: 1, censor: 'end-of-follow-up', ...shared },

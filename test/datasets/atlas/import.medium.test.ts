@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { importDefinition } from '../../../add-ons/studies/datasets/atlas/import.ts'
 import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
@@ -155,7 +155,7 @@ t.test('an unknown field is refused in every object that holds a rule', async (t
 
 t.test('a damaged definition is imported or refused, and never crashes', async (t) => {
   const damage = fc.oneof(fc.jsonValue({ maxDepth: 2 }), fc.integer())
-  const property = fc.asyncProperty(fc.constantFrom(...NODES), damage, async ({ path }, value) =>
+  const property = fc.property(fc.constantFrom(...NODES), damage, async ({ path }, value) =>
     Array.isArray(await refusalsOf({ [path]: value })),
   )
   await t.resolves(fc.assert(property, { seed: 64, numRuns: 300 }))

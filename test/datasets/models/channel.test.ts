@@ -1,5 +1,5 @@
 // Sites add up real numbers exactly, through a carrier that can neither read nor change them.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Channel } from '../../../add-ons/studies/datasets/models/channel.ts'
 import { toHex } from '../../../primitives/bytes.ts'
@@ -17,7 +17,7 @@ t.test('a fixed-point sum loses no small number beside large ones, and never wra
       (value) => sumOf([...others, value, ...others.map((each) => -each)]) === value,
     ),
   )
-  t.doesNotThrow(() => fc.assert(isExact, { seed: 1, numRuns: 200 }))
+  await t.resolves(fc.assert(isExact, { seed: 1, numRuns: 200 }))
   for (const value of [FIXED_POINT_MAX - 1, 1 - FIXED_POINT_MAX])
     t.equal(sumOf(Array.from({ length: 64 }, () => value)), 64 * value)
   for (const value of [FIXED_POINT_MAX, -FIXED_POINT_MAX, Infinity, NaN])

@@ -1,5 +1,5 @@
 // Models across sites: their numbers, and what they refuse.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   difference,
@@ -42,7 +42,7 @@ t.test('each kind equals statsmodels, even with bounds that are far too wide', a
 
 t.test("a slope depends neither on the patients' sites nor on a number's origin", async (t) => {
   const cases = [fc.nat(), fc.constantFrom(...KINDS), fc.nat(1e6)]
-  const holds = fc.asyncProperty(...cases, async (seed, kind, shift) => {
+  const holds = fc.property(...cases, async (seed, kind, shift) => {
     const patients = patientsOf(seed, 40)
     const sites = kind === 'cox' ? [1, 2, 3] : [1]
     const moved = patients.map((each) => ({
@@ -225,7 +225,7 @@ t.test('patients are compared as sets, under any of their merged accounts', asyn
       patientDifference(groups, before) === new Set(now).symmetricDifference(new Set(before)).size
     )
   })
-  t.doesNotThrow(() => fc.assert(holds, { seed: 1 }))
+  await t.resolves(fc.assert(holds, { seed: 1 }))
   t.equal(patientDifference([['a', 'b']], ['a', 'b']), 1)
 })
 

@@ -1,5 +1,5 @@
 // A researcher requests overlapping studies, and solves their results for one patient's HbA1c.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { findIsolatedGroup } from '../../../add-ons/studies/datasets/models/guard/isolated-group.ts'
 import { modelValues } from '../../../add-ons/studies/gateway/stores.ts'
@@ -318,5 +318,5 @@ t.test('the search for an isolated group agrees with trying every group', async 
     const found = findIsolatedGroup(present, earlier, k)
     return found.kind === 'none' ? !groups.some(isolates) : isolates(found.patients)
   })
-  t.doesNotThrow(() => fc.assert(holds, { seed: 1, numRuns: bySize({ usual: 300, full: 10_000 }) }))
+  await t.resolves(fc.assert(holds, { seed: 1, numRuns: bySize({ usual: 300, full: 10_000 }) }))
 })

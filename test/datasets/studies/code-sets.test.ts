@@ -1,7 +1,7 @@
 // Code set files, codes that cannot exist, and what `stele study check` makes of them.
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readCodeSet } from '../../../add-ons/studies/client/code-set.ts'
 import { codeWarnings } from '../../../add-ons/studies/datasets/code-checks.ts'
@@ -113,7 +113,7 @@ t.test('a damaged file gives codes or is refused', async (t) => {
       }
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 1000 }))
+  await t.resolves(fc.assert(property, { seed: 3, numRuns: 1000 }))
 })
 
 const fileOf = (fields) =>

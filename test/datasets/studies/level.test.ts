@@ -1,5 +1,5 @@
 // What a study on the ordinary consent leaves out, and how it says so.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { listedCodes } from '../../../add-ons/studies/datasets/criteria.ts'
 import { findingsOf, smallCohortText } from '../../../add-ons/studies/datasets/findings.ts'
@@ -80,9 +80,9 @@ t.test('the copy of a stay holds no sensitive code and no text in any shape', as
     'partOf',
   )
   const fields = fc.dictionary(field, fc.oneof(item, fc.array(item, { maxLength: 3 })))
-  const copies = fc
-    .sample(fields, { seed: 64, numRuns: 1000 })
-    .flatMap((each) => stayCopyOf({ ...stay('2020-01-01'), ...each }, labeller, uncited) ?? [])
+  const copies = (await fc.sample(fields, { seed: 64, numRuns: 1000 })).flatMap(
+    (each) => stayCopyOf({ ...stay('2020-01-01'), ...each }, labeller, uncited) ?? [],
+  )
   t.ok(copies.length > 100)
   t.notMatch(JSON.stringify(copies), /MARK|F32/)
 })

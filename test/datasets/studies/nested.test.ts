@@ -1,5 +1,5 @@
 // Nested criteria, the qualifying index, thresholds and facts about the patient.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ageWarnings } from '../../../add-ons/studies/datasets/age-warning.ts'
 import { leavesOf, stepsOf } from '../../../add-ons/studies/datasets/criteria.ts'
@@ -217,7 +217,7 @@ t.test('the engine equals brute force, and a vague date never gives a wrong entr
   const event = fc.record({ code, day: fc.nat(20), blur: fc.constantFrom(0, 0, 0, 0, 2) })
   const charts = fc.array(event, { minLength: 4, maxLength: 12 })
   const sides = fc.constantFrom('first', 'last')
-  const property = fc.asyncProperty(rules(2), charts, sides, async (rule, events, side) => {
+  const property = fc.property(rules(2), charts, sides, async (rule, events, side) => {
     const cohort = { index: { ...DIAGNOSED, pick: `${side}-qualifying` }, has: [rule] }
     const expected = events
       .filter((each) => each.code === DIABETES && holds(rule, each.day, events))

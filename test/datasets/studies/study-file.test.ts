@@ -1,6 +1,6 @@
 // Reading a study file, and the data set that follows from it.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { measurementText, valuesOf } from '../../../add-ons/studies/datasets/columns.ts'
 import { definitionOf, studyId, studyTerms } from '../../../add-ons/studies/datasets/definition.ts'
@@ -120,7 +120,7 @@ t.test('a damaged file is read or refused, and never breaks the definition', asy
       if (error.code !== 'STUDY_INVALID') throw error
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 200 }))
 })
 
 t.test('a measurement becomes the nearest listed value', async (t) => {
@@ -136,7 +136,7 @@ t.test('a measurement becomes the nearest listed value', async (t) => {
       return valuesOf(column).includes(text) && Math.abs(text - clamped) <= step / 2 + 1e-6
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 2, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 2, numRuns: 500 }))
   t.equal(measurementText(HBA1C, 6.85), '6.9')
 })
 

@@ -1,5 +1,5 @@
 // A record without an exact day decides nothing that depends on that day.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { dataWarnings, siteFindings } from '../../../add-ons/studies/datasets/findings.ts'
 import { flagsOfOutcome, tally } from '../../../add-ons/studies/datasets/tallies.ts'
@@ -69,6 +69,6 @@ t.test('cutting dates short changes no cell without a warning', async (t) => {
       const expected = vague.warnings.length > 0 ? 'no' : exact.row[1]
       return exact.warnings.length === 0 && vague.row[1] === expected
     })
-    t.doesNotThrow(() => fc.assert(holds, { seed: 1, numRuns: 100 }))
+    await t.resolves(fc.assert(holds, { seed: 1, numRuns: 100 }))
   }
 })

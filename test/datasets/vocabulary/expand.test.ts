@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readCodeSetFile } from '../../../add-ons/studies/client/code-set.ts'
 import { parseStudy } from '../../../add-ons/studies/datasets/study-file.ts'
@@ -116,7 +116,7 @@ t.test("a database's export gives the same codes", async (t) => {
 t.test('a file that is cut within a line is named', async (t) => {
   const folder = t.testdir(FILES)
   const names = fc.constantFrom(...Object.keys(FILES))
-  for (const [name, at] of fc.sample(fc.tuple(names, fc.nat()), { seed: 5, numRuns: 40 })) {
+  for (const [name, at] of await fc.sample(fc.tuple(names, fc.nat()), { seed: 5, numRuns: 40 })) {
     const cut = FILES[name].slice(0, at % FILES[name].length).replace(/\n$/, '')
     writeFileSync(join(folder, name), cut)
     const said = await expand(folder, DIABETES).then(({ warnings }) => warnings.join(), String)
@@ -140,7 +140,7 @@ t.test('ICD needs no files, and no code below an excluded one matches', async (t
     const isWanted = record.some((each) => isUnder(each, included) && !isUnder(each, excluded))
     return matches(expandConceptSet({ items }), 'ICD-10-CM', ...record) === isWanted
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 7, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 7, numRuns: 500 }))
   const items = ['ER', 'IP', 'ERIP'].map((each) => ({ ...item(false)(each), vocabulary: 'Visit' }))
   t.equal(summary(expandConceptSet({ items })), 'ACUTE EMER IMP NONAC -')
 })

@@ -1,7 +1,7 @@
 // The gateway serves the manual's pages on the portal's origin, and nothing that could run there.
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { answerFromManual } from '../../../host/manual-files.ts'
 import { MANUAL_FOLDER } from '../../../host/portal-build.ts'
@@ -77,7 +77,7 @@ t.test('no path leads out of the site, or into its search', async (t) => {
     .array(fc.constantFrom(...parts, 'x'.repeat(300)), { maxLength: 3 })
     .map((folders) => [...folders, 'page.html'].join('/'))
   const served = new Set()
-  for (const path of fc.sample(paths, { seed: 1, numRuns: 1_000 })) {
+  for (const path of await fc.sample(paths, { seed: 1, numRuns: 1_000 })) {
     const answer = await answerFromManual({ folder, hasSearch: false }, path, {})
     if (answer !== undefined) served.add(`${path}: ${answer.body}`)
   }

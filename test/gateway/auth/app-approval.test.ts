@@ -1,5 +1,5 @@
 // What the ledger upholds of an approval, and what an application's consent opens.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { amendTerms } from '../../../client/directives/amend.ts'
 import { TOPIC_CODES } from '../../../client/directives/data-choices.ts'
@@ -62,7 +62,7 @@ t.test("it opens what a doctor's consent would, and refuses all else", async (t)
     const isReadBack = choicesOf(termsOf(choices), grantee, tags, 0)?.purpose === 'PATRQT'
     return isReadBack && ofApplication === (ofDoctor === 'permit' ? 'permit' : 'deny')
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 42, numRuns: 400 }))
+  await t.resolves(fc.assert(property, { seed: 42, numRuns: 400 }))
 })
 
 t.test("a patient's approval holds on protocol 2, chart by chart", async (t) => {

@@ -4,7 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { createServer as createTlsServer } from 'node:https'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { exportJWK, generateKeyPair, SignJWT } from 'jose'
 import t from 'tap'
 import { parse } from 'yaml'
@@ -437,7 +437,7 @@ t.test('narrowing gives exactly what both lists of scopes allow', async (t) => {
       ),
     )
   }
-  t.doesNotThrow(() => fc.assert(fc.property(scopes, scopes, holds), { seed: 26, numRuns: 1000 }))
+  await t.resolves(fc.assert(fc.property(scopes, scopes, holds), { seed: 26, numRuns: 1000 }))
 })
 
 t.test('a key file is followed without a restart, and a broken one admits nobody', async (t) => {

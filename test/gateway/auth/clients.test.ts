@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:net'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseClientKeys } from '../../../client/portal/clients.ts'
 import { CallerAccounts } from '../../../gateway/auth/accounts.ts'
@@ -245,7 +245,7 @@ t.test('internal addresses are recognised in every spelling', async (t) => {
     ]
     return !hosts.some((host) => mayBePublic(new URL(`https://${host}/`)))
   }
-  fc.assert(fc.property(internal, isRefused), { seed: 1 })
+  await fc.assert(fc.property(internal, isRefused), { seed: 1 })
   t.same(
     ['::', '::1', 'fd00::1', 'fe80::1', '2002:a00:1::', '0.0.0.0', 'x'].filter(isPublicAddress),
     [],

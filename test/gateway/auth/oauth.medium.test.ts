@@ -1,6 +1,6 @@
 // SMART App Launch against the real routes, as behind a proxy that ends TLS. No ledger is needed.
 import { mock } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { createLocalJWKSet, decodeJwt, jwtVerify } from 'jose'
 import t from 'tap'
 import { CallerAccounts } from '../../../gateway/auth/accounts.ts'
@@ -217,25 +217,21 @@ test('of concurrent uses one succeeds, and the others end its tokens', async (t)
 })
 
 test('any earlier refresh token ends the grant, whose row stays small and holds no token', async (t) => {
-  const property = fc.asyncProperty(
-    fc.integer({ min: 1, max: 14 }),
-    fc.nat(),
-    async (turns, at) => {
-      const chain = [await connect()]
-      const { code, access_token, refresh_token } = chain[0]
-      for (const other of [code, access_token, `${refresh_token}x`])
-        t.has(await refresh({ refresh_token: other }), INVALID_GRANT, 'this ends nothing')
-      while (chain.length <= turns) chain.push(await refresh(chain.at(-1)))
-      const last = chain.at(-1)
-      const row = (await rows()).get(rowIdOf(code))
-      await verify(last)
-      t.equal(row.tokens.length, 3 + Math.min(8, chain.length))
-      for (const token of [code, last.access_token, last.refresh_token])
-        t.notOk(JSON.stringify(row).includes(token.slice(22, 65)))
-      t.has(await refresh(chain[at % turns]), INVALID_GRANT)
-      await t.rejects(verify(last), ENDED)
-    },
-  )
+  const property = fc.property(fc.integer({ min: 1, max: 14 }), fc.nat(), async (turns, at) => {
+    const chain = [await connect()]
+    const { code, access_token, refresh_token } = chain[0]
+    for (const other of [code, access_token, `${refresh_token}x`])
+      t.has(await refresh({ refresh_token: other }), INVALID_GRANT, 'this ends nothing')
+    while (chain.length <= turns) chain.push(await refresh(chain.at(-1)))
+    const last = chain.at(-1)
+    const row = (await rows()).get(rowIdOf(code))
+    await verify(last)
+    t.equal(row.tokens.length, 3 + Math.min(8, chain.length))
+    for (const token of [code, last.access_token, last.refresh_token])
+      t.notOk(JSON.stringify(row).includes(token.slice(22, 65)))
+    t.has(await refresh(chain[at % turns]), INVALID_GRANT)
+    await t.rejects(verify(last), ENDED)
+  })
   await fc.assert(property, { seed: 1, numRuns: 4, examples: [[12, 0]] })
 })
 

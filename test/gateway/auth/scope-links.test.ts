@@ -1,7 +1,7 @@
 // A limit outside the ledger must follow links as the ledger does. So each case compares it with what
 // the contracts open to a reader whom the patient has refused the same records.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readChart } from '../../../contracts/charts/read.ts'
 import { Listing } from '../../../gateway/fhir/read/listing.ts'
@@ -116,7 +116,7 @@ t.test('scopes and a filter by labels open what the same refusals would', async 
   }
   const steps = fc.array(step, { minLength: 8, maxLength: 8 })
   const inputs = [fc.boolean(), steps, fc.subarray(TYPES, { maxLength: 2 }), fc.boolean()]
-  await fc.assert(fc.asyncProperty(...inputs, play), { seed: 4, numRuns: 60 })
+  await fc.assert(fc.property(...inputs, play), { seed: 4, numRuns: 60 })
   t.ok(seen.open > 20 && seen.closed > 20, JSON.stringify(seen))
 })
 

@@ -1,5 +1,5 @@
 // Patient scopes and granular scopes, and which Patients may be joined.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { withoutWritesBeyond, widestWriteScopes } from '../../../gateway/apps/write-scopes.ts'
 import { READ_ONLY_SCOPE, ReadScopes, Scopes } from '../../../gateway/auth/scopes.ts'
@@ -84,7 +84,7 @@ t.test('narrowing never opens what either side keeps closed', async (t) => {
     return (await sees(a, ...asked)) && sees(b, ...asked)
   }
   const inputs = [scopes, scopes, served, fc.constantFrom('r', 's'), fc.boolean()]
-  await fc.assert(fc.asyncProperty(...inputs, holds), { seed: 79, numRuns: 1500 })
+  await fc.assert(fc.property(...inputs, holds), { seed: 79, numRuns: 1500 })
   t.ok(opened > 20)
 })
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { CustodianKeys } from '../../../custodian/stores/master-key.ts'
 import { CustodianDoorClient } from '../../../custodian-api/socket-client.ts'
@@ -100,7 +100,7 @@ t.test(
   async (t) => {
     await custodian.start()
     const step = fc.constantFrom('write', 'write', 'copy', 'restart', 'back', 'back while running')
-    const runs = fc.sample(fc.array(step, { minLength: 14, maxLength: 14 }), {
+    const runs = await fc.sample(fc.array(step, { minLength: 14, maxLength: 14 }), {
       seed: 1,
       numRuns: 3,
     })

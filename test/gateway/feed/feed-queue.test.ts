@@ -1,7 +1,7 @@
 // The order and the bounds of the messages that are acknowledged before they are charted.
 import assert from 'node:assert/strict'
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { GatewayContext } from '../../../gateway/core/context.ts'
@@ -225,5 +225,5 @@ t.test('a stored message comes back byte for byte', async (t) => {
     const message = { envelope: { client: `${text}\n` }, bytes: Buffer.from([10, ...bytes]) }
     assert.deepEqual(decodeQueued(encodeQueued(message)), message)
   })
-  t.doesNotThrow(() => fc.assert(comesBack, { seed: 82 }))
+  await t.resolves(fc.assert(comesBack, { seed: 82 }))
 })

@@ -1,6 +1,6 @@
 // A sender whose scopes were enough for release 0.3.0 is not refused, and gains no right.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../../gateway/auth/scopes.ts'
 import { findTypeWithoutCreateScope } from '../../../gateway/feed/rights.ts'
@@ -78,7 +78,7 @@ const chartedIn = (chart) =>
 
 t.test('narrow scopes change no record or link, by a resend or by a rereading', async (t) => {
   const delivery = fc.tuple(fc.constantFrom(...MESSAGES), fc.constantFrom(NARROW, WIDE))
-  const histories = fc.sample(fc.array(delivery, { minLength: 2 }), { seed: 1, numRuns: 25 })
+  const histories = await fc.sample(fc.array(delivery, { minLength: 2 }), { seed: 1, numRuns: 25 })
   for (const deliveries of histories) {
     const chart = await chartAfter(deliveries)
     const entitled = await chartAfter(deliveries.filter(([, scope]) => scope === WIDE))

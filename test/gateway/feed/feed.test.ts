@@ -1,6 +1,6 @@
 // The order of held messages, and the senders' statistics.
 import { setImmediate } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { mayMerge } from '../../../gateway/auth/may-merge.ts'
@@ -39,7 +39,7 @@ t.test('a message is first exactly when no earlier one shares a key', async (t) 
       )
     })
   }
-  t.doesNotThrow(() => fc.assert(fc.property(steps, holds), { seed: 65 }))
+  await t.resolves(fc.assert(fc.property(steps, holds), { seed: 65 }))
 })
 
 t.test('a drain is bounded, and further tries leave room for others', async (t) => {

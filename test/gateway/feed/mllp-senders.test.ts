@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { connect } from 'node:tls'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { GatewayContext } from '../../../gateway/core/context.ts'
@@ -191,6 +191,6 @@ t.test('a subject matches as openssl prints it, and no value passes for two part
     const found = [pem, ...others].map((each) => clientOf(new X509Certificate(each)))
     return found.join() === 'engine,,'
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 63, numRuns: 15 }))
+  await t.resolves(fc.assert(property, { seed: 63, numRuns: 15 }))
   t.equal(listOf([{ subject: 'CN=a' }])(new X509Certificate(issue('/'))), undefined)
 })

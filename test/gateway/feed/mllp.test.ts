@@ -1,7 +1,7 @@
 // MLLP framing, acknowledgement modes, and what the listener decides without a ledger.
 import { readFileSync } from 'node:fs'
 import { connect } from 'node:tls'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
 import { GatewayContext } from '../../../gateway/core/context.ts'
@@ -39,7 +39,7 @@ t.test('frames come out the same however packets cut them', async (t) => {
       return JSON.stringify(got) === JSON.stringify(expected)
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 26, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 26, numRuns: 300 }))
 })
 
 t.test('MSH-15 and MSH-16 choose the acknowledgements', async (t) => {

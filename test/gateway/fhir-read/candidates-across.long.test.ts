@@ -1,6 +1,6 @@
 // A search across patients gives the same with and without the help of the own node and custodian.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { listAudit, revokeConsent } from '../../../client/actions/all.ts'
 import { provenHospitals } from '../../../client/search/indexes.ts'
@@ -80,7 +80,7 @@ await t.test('a search across patients gives the same by either path', LONG, asy
     fc.constantFrom('', '&status=final'),
     fc.constantFrom('', '&_count=1', '&_count=3'),
   )
-  const property = fc.asyncProperty(searches, async (parts) => {
+  const property = fc.property(searches, async (parts) => {
     const asked = `Observation?code=${parts.join('')}`
     assert.deepEqual(await direct.search(asked), await plain.search(asked))
   })

@@ -1,6 +1,6 @@
 // A search from the custodian's proposal gives what a listing gives, with fewer decisions.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { eraseRecords, revokeConsent } from '../../../client/actions/all.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
@@ -112,7 +112,7 @@ await t.test('a proposal gives the answers of a listing', LONG, async (t) => {
     maybe('&_count=2', '&_count=5'),
     maybe('&_total=none', '&_total=accurate'),
   )
-  const property = fc.asyncProperty(searches, (parts) => compare(all + parts.join('')))
+  const property = fc.property(searches, (parts) => compare(all + parts.join('')))
 
   // These two are counted, but are on no page that is opened before they close.
   const first = `${all}&date=2021&_count=1`

@@ -1,5 +1,5 @@
 // The dates by which `$everything` places a record in a range.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { careDatesOf, parseCareRange } from '../../../gateway/fhir/interactions/care-dates.ts'
 
@@ -91,7 +91,7 @@ t.test('a period is in a range exactly if they share a day', async (t) => {
     (range, stay) =>
       isIn(range, { period: stay }) === (stay.start <= range.end && stay.end >= range.start),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 500 }))
 })
 
 t.test('elements of any shape give only dates', async (t) => {
@@ -107,5 +107,5 @@ t.test('elements of any shape give only dates', async (t) => {
   const property = fc.property(type, fc.dictionary(name, value), (resourceType, json) =>
     careDatesOf({ resourceType, ...json }, NOW).every((date) => /^\d{4}$/.test(date)),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 500 }))
 })

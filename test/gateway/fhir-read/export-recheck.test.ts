@@ -1,6 +1,6 @@
 // How a download groups its questions to the node. `feeds.long.test.ts` asks a real one.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { stillPermitted } from '../../../gateway/fhir/export/recheck.ts'
 import { SteleError } from '../../../primitives/error.ts'
@@ -35,9 +35,7 @@ async function recheck(all, isNodeOld) {
 t.test('each line gets the answer for its own patient, also from an older node', async (t) => {
   const charts = fc.array(fc.array(fc.boolean()), { maxLength: 300, size: 'max' })
   const holds = async (all, isNodeOld) => void (await recheck(all, isNodeOld))
-  await t.resolves(
-    fc.assert(fc.asyncProperty(charts, fc.boolean(), holds), { seed: SEED, numRuns: 40 }),
-  )
+  await t.resolves(fc.assert(fc.property(charts, fc.boolean(), holds), { seed: SEED, numRuns: 40 }))
 })
 
 t.test('one call checks 64 patients or 512 records', async (t) => {

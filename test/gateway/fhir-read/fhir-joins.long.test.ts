@@ -3,7 +3,7 @@ import { deepStrictEqual } from 'node:assert'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { labellerOf } from '../../../cli/support/options/import-options.ts'
 import { grantConsent, revokeConsent } from '../../../client/actions/consent.ts'
@@ -295,7 +295,7 @@ await t.test('answers equal those from only the permitted records', LONG, async 
   const seen = new Set()
   let runs = 0
   const searches = fc.oneof(...[...TYPES, 'Observation', 'Encounter'].map(searchFor))
-  const property = fc.asyncProperty(searches, async (path) => {
+  const property = fc.property(searches, async (path) => {
     if (runs++ % 200 === 0) token = await reader.signIn()
     const [partial, alone] = await Promise.all([ida.ask(path), twin.ask(path)])
     deepStrictEqual(partial, alone)

@@ -1,6 +1,6 @@
 // The parts of reading that need no ledger: JSON, matching, sorting, cursors and references.
 import { isDeepStrictEqual } from 'node:util'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseFhirJson } from '../../../gateway/fhir/json.ts'
 import { Listing } from '../../../gateway/fhir/read/listing.ts'
@@ -43,7 +43,7 @@ t.test('every number keeps its text', async (t) => {
     const spaced = `{ "a" :\n ${a} , "b": [ 1, ${b}\t], "c": ${JSON.stringify(text)} }`
     return [json, spaced].every((each) => JSON.stringify(parseFhirJson(bytes(each))) === json)
   })
-  t.doesNotThrow(() => fc.assert(property, SEED))
+  await t.resolves(fc.assert(property, SEED))
 })
 
 t.test('a body that is not a JSON object is refused with its cause', async (t) => {
@@ -172,7 +172,7 @@ t.test('pages hold each result once, also when earlier results go away', async (
       }
     },
   )
-  t.doesNotThrow(() => fc.assert(property, SEED))
+  await t.resolves(fc.assert(property, SEED))
 })
 
 t.test('a cursor hides its query, and opens only for its caller', async (t) => {
@@ -267,7 +267,7 @@ t.test('a descriptor decides a parameter only with the values of the body', asyn
       )
   }
   const rest = some({ code: concept, category: fc.array(concept), issued: day })
-  fc.assert(fc.property(rest, effective, agrees), SEED)
+  await fc.assert(fc.property(rest, effective, agrees), SEED)
   t.same([...decided].sort(), ['code', 'date'])
 })
 

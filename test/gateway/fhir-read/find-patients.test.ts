@@ -1,6 +1,6 @@
 // The index of names, the pages of a search, its rate limit and the grades of $match, without a network.
 import { rmSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { fitsQuery, searchable } from '../../../custodian-api/messages/name-query.ts'
 import { choicesFor, nameTerms } from '../../../custodian/patients/name-terms.ts'
@@ -28,7 +28,7 @@ function isFound(details, query) {
 
 t.test('the index finds every start and every part of a name', async (t) => {
   const name = fc.string({ unit: fc.constantFrom(..."aeouMüßØé7王김' -"), minLength: 1 })
-  const property = fc.asyncProperty(name, fc.nat(4), fc.nat(9), async (family, from, length) => {
+  const property = fc.property(name, fc.nat(4), fc.nat(9), async (family, from, length) => {
     const query = byName(family.slice(from, from + length + 1), from > 0)
     query.names[0].push(toNameTerm('Zyxwv'))
     return isFound({ names: [`Ida ${family}`] }, query)
@@ -125,7 +125,7 @@ t.test('pages, totals and errors are those of a register without the withheld', 
   const kind = fc.constantFrom('chart', 'record', 'renamed', 'male', 'female')
   const kinds = fc.array(kind, { maxLength: 600, size: 'max' })
   const size = fc.constantFrom(undefined, 7, 100, 1000)
-  const property = fc.asyncProperty(kinds, size, fc.boolean(), async (list, count, isOldNode) => {
+  const property = fc.property(kinds, size, fc.boolean(), async (list, count, isOldNode) => {
     const people = [...list.entries()]
     const only = (...wanted) => people.filter(([, each]) => wanted.includes(each))
     const real = register(people, isOldNode)

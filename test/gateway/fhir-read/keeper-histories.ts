@@ -3,7 +3,7 @@
 //
 // An event counts only if the whole chart shows its effect, and both were then read the short way.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import * as stele from '../../../client/index.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 import { range, RESTRICTED } from './candidates-scene.ts'
@@ -219,7 +219,7 @@ async function play(scene, { kinds, steps }): Promise<string[]> {
 
 export async function testHistories(t, scene): Promise<void> {
   const counted = []
-  const property = fc.asyncProperty(histories, async (history) => {
+  const property = fc.property(histories, async (history) => {
     counted.push(...(await play(scene, history)))
   })
   await fc.assert(property, { seed: SEED, numRuns: HISTORIES, endOnFailure: true })

@@ -1,6 +1,6 @@
 // A search in another hospital's large chart uses its keeper's proposals, and gives what a listing gives.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { startCustodian } from '../../../cli/demo/start-custodian.ts'
 import { eraseRecords, grantConsent, revokeConsent } from '../../../client/actions/all.ts'
 import { requestChart } from '../../../client/actions/request-chart.ts'
@@ -133,7 +133,7 @@ export async function testKeeper(t, { net, startGateway, unlisted, newPatient, s
         `&category=${SYSTEM}|vital-signs,|laboratory`,
       ),
     )
-    const property = fc.asyncProperty(searches, (parts) => compareShort(all + parts.join('')))
+    const property = fc.property(searches, (parts) => compareShort(all + parts.join('')))
     const put = (n, more) =>
       send('PUT', `Observation/${ids[n]}`, { ...varied(n), id: ids[n], ...more }, KEEPER)
     const changes = [

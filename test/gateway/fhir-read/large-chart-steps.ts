@@ -1,6 +1,6 @@
 // The shortcuts through a large chart give the answers of the plain way, with less work.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { grantConsent, revokeConsent, setDirective } from '../../../client/actions/all.ts'
 import { compileDirective } from '../../../client/index.ts'
 import { PlannedDecisions } from '../../../gateway/fhir/read/planned-pages.ts'
@@ -73,7 +73,7 @@ export async function testLatest(t, { startGateway, newPatient, send }) {
         fc.constantFrom('&_count=1', '&_count=2', '&_count=3'),
         fc.constantFrom('', '', '&_total=none&status=final', '&_total=none&code=c0&date=lt1965'),
       )
-      const property = fc.asyncProperty(searches, (parts) => compare(all + parts.join(''), 3))
+      const property = fc.property(searches, (parts) => compare(all + parts.join(''), 3))
       const restrict = (n) =>
         send('PUT', `Observation/${ids[n]}`, { ...varied(n), id: ids[n], meta: RESTRICTED })
       const refuse = (rule) =>

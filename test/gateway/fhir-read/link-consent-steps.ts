@@ -1,6 +1,6 @@
 // Under a partial consent, references by identifier resolve as if the withheld records did not exist.
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bySize } from '../../helpers/runner/size.ts'
 
 const by = (value) => ({ identifier: { system: 'urn:example:names', value } })
@@ -42,7 +42,7 @@ export function testLinksUnderConsent(t, { newPatient, record, encounter, observ
       t.equal(await found('focus=@stay'), 'c', 'a withheld rival leaves no trace')
 
       const some = (text, maxLength) => fc.subarray(text.split(/\s+/), { maxLength })
-      const property = fc.asyncProperty(
+      const property = fc.property(
         some(CONDITIONS, 1),
         some(SHAPES, 2),
         async (conditions, shapes) => {

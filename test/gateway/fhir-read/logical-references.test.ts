@@ -1,6 +1,6 @@
 // Which elements are logical references, which records they find, and what a write stores of them.
 import { deepStrictEqual, equal } from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   dropResolved,
@@ -59,7 +59,7 @@ t.test('the first rivals decide as all of them would, whichever record cites', a
     const decide = (rivals) => onlyTarget(rivals.filter((each) => each !== citing))
     equal(decide(firstRivals(found)), decide(found))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 176, numRuns: 1000 }))
+  await t.resolves(fc.assert(property, { seed: 176, numRuns: 1000 }))
   t.equal(firstRivals(targets).length, 6)
 })
 
@@ -78,5 +78,5 @@ t.test('a write undoes what serving has added', async (t) => {
     const expected = focus.map((each) => ({ ...each, ...(needsId && { reference: 'Goal/a' }) }))
     deepStrictEqual(json.focus, structuredClone(expected))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 176 }))
+  await t.resolves(fc.assert(property, { seed: 176 }))
 })

@@ -1,6 +1,6 @@
 // Which orders count as unconfirmed, and how the summary shows them.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { MASKED } from '../../../client/charts/record-names.ts'
 import { markIfUnchecked, unconfirmedWriter } from '../../../clinical/order-marks.ts'
@@ -91,7 +91,7 @@ t.test('an order is confirmed only in her own name and within her role', async (
     assert.deepEqual(withoutAttribution(stored), sent)
     assert.deepEqual(computeFingerprints(stored, []), computeFingerprints(sent, []))
   }
-  await fc.assert(fc.asyncProperty(...inputs, holds), { seed: 150, numRuns: 500 })
+  await fc.assert(fc.property(...inputs, holds), { seed: 150, numRuns: 500 })
 
   t.notOk(await isUnconfirmed(drug, nurse, { medicines: ['nurse'] }))
   t.notOk(await isUnconfirmed({ ...drug, intent: 'proposal' }, nurse))

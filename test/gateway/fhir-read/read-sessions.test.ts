@@ -1,5 +1,5 @@
 // What a gateway keeps of a read session equals what a new decision would open, within its memory limit.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { authorityFor } from '../../../contracts/access/authority.ts'
 import { sourcesAt } from '../../../contracts/index.ts'
@@ -88,7 +88,7 @@ t.test('a watch tells every change of the permitted records, and no other', asyn
     }
     return true
   }
-  fc.assert(fc.property(steps, play), { seed: 39, numRuns: 20 })
+  await fc.assert(fc.property(steps, play), { seed: 39, numRuns: 20 })
   t.ok(
     Object.values(seen).every((count) => count > 10),
     JSON.stringify(seen),
@@ -249,7 +249,7 @@ t.test('what stays reachable never exceeds the memory limit', async (t) => {
       return bytes <= limit * MIB
     })
   }
-  fc.assert(fc.property(fc.nat(2), fc.array(step, { minLength: 20 }), play), {
+  await fc.assert(fc.property(fc.nat(2), fc.array(step, { minLength: 20 }), play), {
     seed: 39,
     numRuns: 30,
   })

@@ -1,7 +1,7 @@
 // Lists whose filters have no index, counts, and conditions without a patient, on the network of
 // candidates.long.test.ts. The bounds are lowered, so that a few records reach them.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { revokeConsent } from '../../../client/actions/all.ts'
 import { Scopes } from '../../../gateway/auth/scopes.ts'
 import { findMatches } from '../../../gateway/fhir/search/find.ts'
@@ -75,7 +75,7 @@ export async function testScans(t, { net, startGateway, newPatient, send, storeR
   await t.test('only records that the caller may see count towards the bound', async (t) => {
     const upTo = (max) => fc.integer({ min: 1, max })
     const shapes = fc.record({ count: upTo(3), records: upTo(5), charts: fc.constantFrom(2, 100) })
-    const property = fc.asyncProperty(shapes, fc.boolean(), async (shape, isNarrow) => {
+    const property = fc.property(shapes, fc.boolean(), async (shape, isNarrow) => {
       const { count, ...lowered } = shape
       const pages = await withLimits(WORK_LIMITS.scan, lowered, () =>
         pagesOf(`${reports}&status=final&_count=${count}`, isNarrow ? laboratory : undefined),

@@ -1,5 +1,5 @@
 // Where a subscription may send, and what it sends. No ledger is needed.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   allowedEndpoint,
@@ -65,7 +65,7 @@ t.test('no spelling leads out of a prefix', async (t) => {
     const { href } = new URL(decodeURIComponent(url.pathname), url)
     return /^https:\/\/ehr\.example\/hooks(?:\/|$)/.test(href)
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 26, numRuns: 2000 }))
+  await t.resolves(fc.assert(property, { seed: 26, numRuns: 2000 }))
 })
 
 t.test('an unsafe allow-list stops the start', async (t) => {

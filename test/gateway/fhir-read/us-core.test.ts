@@ -1,5 +1,5 @@
 // The parts of Provenance, $lastn, the unindexed searches and `metadata` that need no network.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { statementOf } from '../../../gateway/fhir/interactions/metadata.ts'
 import { factsOf, newestByCode } from '../../../gateway/fhir/interactions/newest.ts'
@@ -12,7 +12,7 @@ import { AUTHORITY } from '../../../primitives/authority/authority.ts'
 import { toHex } from '../../../primitives/bytes.ts'
 
 t.test('the id of a Provenance is a FHIR id, and names one version', async (t) => {
-  const random = fc.sample(fc.uint8Array({ minLength: 32, maxLength: 32 }), {
+  const random = await fc.sample(fc.uint8Array({ minLength: 32, maxLength: 32 }), {
     seed: 1,
     numRuns: 20,
   })
@@ -43,7 +43,7 @@ t.test('an item stays unless enough newer ones are connected to it by codes', as
     })
   }
   const property = fc.property(fc.array(item), fc.integer({ min: 1, max: 3 }), holds)
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 500 }))
 })
 
 t.test('results with an unknown code are grouped by their text', async (t) => {

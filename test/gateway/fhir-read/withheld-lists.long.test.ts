@@ -4,7 +4,7 @@
 // and after more permitted records have been written behind them. The second answers must equal the
 // first in everything but the watermark. All must agree with a model that knows only the writes.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { publishDirectory } from '../../../client/index.ts'
 import { forEachBounded } from '../../../primitives/bounded.ts'
@@ -49,7 +49,7 @@ function filtersOf(world, type) {
 }
 
 /** Each kind of list by itself, and then random ones. */
-function listsIn(world) {
+async function listsIn(world) {
   const times = world.versions.map(timeOf)
   const start = Math.min(...times)
   const plain = TYPES.flatMap((type) => [
@@ -85,7 +85,7 @@ function listsIn(world) {
     return [{ arbitrary: search, weight: 1 + 2 * some.length }, history]
   })
   const patients = [2, 50].map((count) => ({ type: 'Patient', filters: [], count }))
-  return { plain: [...patients, ...plain], random: fc.sample(fc.oneof(...random), RUNS) }
+  return { plain: [...patients, ...plain], random: await fc.sample(fc.oneof(...random), RUNS) }
 }
 
 function pathOf({ type, isHistory, filters, sort, count }) {
@@ -232,7 +232,7 @@ t.test('lists and writes reveal nothing that is withheld', { timeout: 1_800_000 
   const hers = await world.add(ida, ['Observation'], {}, applications.patient)
   await world.add(ida, ['Observation', 'Task'], {}, applications.clinician)
 
-  const { plain, random } = listsIn(world)
+  const { plain, random } = await listsIn(world)
   const lists = [...plain, ...random]
   const isPermitted = ({ isWithheld }) => !isWithheld
   async function read(list, token, isServed) {

@@ -1,6 +1,6 @@
 // JSON Patch, the choice of a format, and the store of resources that are in no chart.
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { GatewayContext } from '../../../gateway/core/context.ts'
 import { Aliases } from '../../../gateway/fhir/aliases.ts'
@@ -59,7 +59,7 @@ t.test('any patch gives a result or a refusal', async (t) => {
       return error.status === 400 || error.status === 422
     }
   }
-  t.doesNotThrow(() => fc.assert(fc.property(patches, isAnswered), { seed: 1, numRuns: 2000 }))
+  await t.resolves(fc.assert(fc.property(patches, isAnswered), { seed: 1, numRuns: 2000 }))
 })
 
 t.test('only a request that takes no JSON gets 406', async (t) => {

@@ -253,7 +253,7 @@ await t.test(
 )
 
 await t.test('an import stores the charts and levels of `record put`', long(), async (t) => {
-  const { resources, body } = tangledExport(114, bySize({ usual: 4, full: 40 }))
+  const { resources, body } = await tangledExport(114, bySize({ usual: 4, full: 40 }))
   const { json } = await send('POST', '$import', body, {
     'content-type': 'application/fhir+ndjson',
   })

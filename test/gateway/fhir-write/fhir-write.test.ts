@@ -1,6 +1,6 @@
 // The parts of a FHIR write that need no network.
 import { gzipSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { Scopes } from '../../../gateway/auth/scopes.ts'
 import { requireJsonWithinLimits, parseFhirJson, VALUES_MAX } from '../../../gateway/fhir/json.ts'
@@ -62,7 +62,7 @@ t.test('each part of a large import has the Patient and all that its lines cite'
     )
   }
   const graphs = fc.array(fc.array(fc.nat(20), { maxLength: 2 }), { minLength: 20, maxLength: 20 })
-  t.doesNotThrow(() => fc.assert(fc.property(graphs, isDivided), { seed: 1, numRuns: 200 }))
+  await t.resolves(fc.assert(fc.property(graphs, isDivided), { seed: 1, numRuns: 200 }))
 })
 
 t.test('writes beyond the limits are refused until others end', async (t) => {
@@ -95,7 +95,7 @@ t.test('JSON with too many values is refused from a caller, and read from a char
       status: 413,
     })
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 30 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
 })
 
 t.test('rewriting sets the id, time and references, and keeps decimals', async (t) => {
@@ -211,7 +211,7 @@ t.test('NDJSON is grouped by patient, however it is cut into chunks', async (t) 
   }
   const isGrouped = async (size, isZipped) =>
     (await linesIn(isZipped ? gzipSync(body) : body, size)) === (await linesIn(body, 10_000))
-  const property = fc.asyncProperty(fc.integer({ min: 1, max: 500 }), fc.boolean(), isGrouped)
+  const property = fc.property(fc.integer({ min: 1, max: 500 }), fc.boolean(), isGrouped)
   await t.resolves(fc.assert(property, { seed: 1, numRuns: 30 }))
   await t.rejects(read(gzipSync(body), 64, { lineBytesMax: 50 }), { status: 413 })
   await t.rejects(linesIn(gzipSync(Buffer.alloc(2 ** 20, '\n')), 64), { status: 413 })

@@ -1,7 +1,7 @@
 // An application tries each kind of write on other writers' records, and none of them changes.
 import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { bySize } from '../../helpers/runner/size.ts'
 import {
   AMEND,
@@ -129,7 +129,7 @@ export async function foreignRecordSteps(t, scene) {
       fc.constantFrom('alone', 'batch', 'transaction'),
     ]
     const examples = attempts.map((_, at) => [at, 0, 0, 'transaction'])
-    await fc.assert(fc.asyncProperty(...inputs, holds), {
+    await fc.assert(fc.property(...inputs, holds), {
       seed: 129,
       examples,
       numRuns: bySize({ usual: 30, full: 200 }),

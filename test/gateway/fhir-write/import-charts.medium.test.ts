@@ -33,7 +33,7 @@ async function divide(t, body, labeller = createLabeller()) {
 }
 
 t.test('a generated export gets the charts and levels of `record put`', async (t) => {
-  const { resources, body } = tangledExport(114, bySize({ usual: 40, full: 500 }))
+  const { resources, body } = await tangledExport(114, bySize({ usual: 40, full: 500 }))
   // Whether a Binary is missing is for the write to say, since it may be stored already.
   const labeller = { ...createLabeller(), judgeMissingAttachment: () => labeller.judgeLabels({}) }
   const expected = [...(await chartsOfCommand(body, labeller))].flatMap(([patient, chart]) =>

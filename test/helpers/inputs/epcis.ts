@@ -1,5 +1,5 @@
 // Small EPCIS documents, and generators of GS1 identifiers.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { checkDigit } from '../../../add-ons/drugs/interop/gs1/elements.ts'
 
 export const CONTEXT = 'https://ref.gs1.org/standards/epcis/2.0.0/epcis-context.jsonld'

@@ -1,7 +1,7 @@
 // Generates bulk exports whose resources cite each other across charts, in the forms that exporters
 // use, and tells what `record put` stores of them.
 import { createHash } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { resourceSelector } from '../../../institution/identity/import-routing.ts'
 import { planImport } from '../../../interop/fhir/import/plan.ts'
 import { memorySpool } from '../../../interop/fhir/import/resource-store.ts'
@@ -120,10 +120,10 @@ function familyOf(draws, name) {
 }
 
 /** The resources stand in no useful order. */
-export function tangledExport(seed, families) {
+export async function tangledExport(seed, families) {
   const draws = fc.array(DRAW, { minLength: RESOURCES, maxLength: RESOURCES })
-  const resources = fc
-    .sample(draws, { seed, numRuns: families, unbiased: true })
+  const drawn = await fc.sample(draws, { seed, numRuns: families, plugins: [fc.unbiased()] })
+  const resources = drawn
     .flatMap((each, n) => familyOf(each, `${seed} ${n}`))
     .sort((a, b) => a.id.localeCompare(b.id))
   return { resources, body: Buffer.from(resources.map((each) => JSON.stringify(each)).join('\n')) }

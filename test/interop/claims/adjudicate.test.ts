@@ -1,5 +1,5 @@
 // Goal: a plan decides each line by its rules, and every cent of a charge is accounted for.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
 import {
@@ -141,7 +141,7 @@ t.test('charge = paid + adjustments, the 835 balances, and nothing is paid twice
       return balanced && again.paid === 0 && remittance!.total === result.paid
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 500 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 500 }))
 })
 
 t.test('plans', async (t) => {

@@ -1,5 +1,5 @@
 // Goal: parts of a service, other payers' payments and corrections are priced rightly, in any order.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
 import { adjudicate, lineKeys } from '../../../add-ons/claims/interop/adjudicate.ts'
@@ -167,7 +167,7 @@ t.test('in any order, the parts get at most the fee, and the totals are the same
     const found = totals(one, by)
     return found.parts <= fee && found.all === totals(other, by).all
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 400 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 400 }))
 })
 
 t.test('in any order and at any charge, each part gets the same', async (t) => {
@@ -186,7 +186,7 @@ t.test('in any order and at any charge, each part gets the same', async (t) => {
       preview(claims, plan).adjudications[claims.indexOf(claim)]!.paid
     return one.every((claim) => paid(one, claim) > 0 && paid(one, claim) === paid(other, claim))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 60 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 60 }))
 })
 
 t.test("another payer's payment counts for the line that it names", async (t) => {

@@ -1,5 +1,5 @@
 // Goal: minutes, date ranges and repeated lines are paid for what was done, however they are billed.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readPlan } from '../../../add-ons/claims/institution/plan.ts'
 import {
@@ -183,7 +183,7 @@ t.test('each day is paid once, however the ranges overlap and are split into cla
       decisionsOf(bills).reduce((all, { paid }) => all + paid, 0) === new Set(days).size * 60_00
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 200 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 200 }))
 })
 
 t.test('a room is paid for no more nights than its dates have', async (t) => {

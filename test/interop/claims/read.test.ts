@@ -1,7 +1,7 @@
 // Goal: claim files are read with exact totals, or refused with the place of the fault.
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { CLAIM_FILE_ERRORS } from '../../../add-ons/claims/interop/errors.ts'
 import { CLAIM_FILE_BYTES_MAX, readClaimFile } from '../../../add-ons/claims/interop/read.ts'
@@ -282,7 +282,7 @@ t.test('a refusal names its place, and no personal data', async (t) => {
 
 t.test('amounts survive text, and damaged files fail only with a typed error', async () => {
   const cents = fc.integer({ min: 1 - 1e15, max: 1e15 - 1 })
-  fc.assert(
+  await fc.assert(
     fc.property(cents, (each) => parseCents(formatCents(each), { field: '' }) === each),
     { seed: 1 },
   )
@@ -304,7 +304,7 @@ t.test('amounts survive text, and damaged files fail only with a typed error', a
       }
     },
   )
-  fc.assert(damage, { seed: 1, numRuns: 2000 })
+  await fc.assert(damage, { seed: 1, numRuns: 2000 })
 })
 
 const corpus = corpusPath('x12')

@@ -1,7 +1,7 @@
 // Reading EPCIS events as steps of drug tracing.
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { readEpcis } from '../../../add-ons/drugs/interop/epcis/read.ts'
 import { errorCode } from '../../../primitives/error.ts'
@@ -196,7 +196,7 @@ t.test('any value in any place is read or gets a typed refusal', async (t) => {
       }
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 4, numRuns: 1500 }))
+  await t.resolves(fc.assert(property, { seed: 4, numRuns: 1500 }))
 })
 
 const corpus = corpusPath('epcis/documents')

@@ -1,7 +1,7 @@
 // EPCIS 1.2 and 2.0 XML reads as its JSON-LD twin does.
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { hashesOf } from '../../../add-ons/drugs/interop/epcis/aliases.ts'
 import { decodeDocument } from '../../../add-ons/drugs/interop/epcis/document.ts'
@@ -132,7 +132,7 @@ t.test('any lot survives the XML', async (t) => {
     )
     assert.partialDeepStrictEqual(event, { step: 'commission', lot, expiry: '2031-06-30' })
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 44, numRuns: 100 }))
+  await t.resolves(fc.assert(property, { seed: 44, numRuns: 100 }))
 })
 
 t.test('the envelope and the encoding change no event', async (t) => {

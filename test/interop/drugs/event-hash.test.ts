@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseDocument } from '../../../add-ons/drugs/interop/epcis/document.ts'
 import { eventHashes, preHash } from '../../../add-ons/drugs/interop/epcis/hash.ts'
@@ -111,7 +111,7 @@ t.test('the hash depends on the content, and not on how it is written', async (t
     fc.nat(2e9),
     fc.nat(12),
     fc.jsonValue({ maxDepth: 2 }),
-    fc.infiniteStream(fc.nat()),
+    fc.iterator(fc.nat(), { minLength: Infinity }),
     (units, seconds, hours, extension, ranks) => {
       const shared = {
         'a:extension': extension,
@@ -155,7 +155,7 @@ t.test('the hash depends on the content, and not on how it is written', async (t
       assert.deepEqual(readEpcis(Buffer.from(first!.source)), [first])
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 3, numRuns: 150 }))
+  await t.resolves(fc.assert(property, { seed: 3, numRuns: 150 }))
 })
 
 t.test('an event has one hash alone, in a query result, and in UTF-16', async (t) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { runInNewContext } from 'node:vm'
 import { build } from 'esbuild'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseGs1Code } from '../../../add-ons/drugs/interop/gs1/code.ts'
 import {
@@ -94,7 +94,7 @@ t.test('any pack survives each form, and one wrong digit is caught', async (t) =
       assert.throws(() => parse(`01${wrong}`), { code: 'GS1_CHECK_DIGIT' })
     },
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 300 }))
+  await t.resolves(fc.assert(property, { seed: 1, numRuns: 300 }))
   const characters = Array.from({ length: 256 }, (_, code) => String.fromCharCode(code))
   t.equal(characters.filter(isLotOrSerial).join(''), SET_82)
 })
@@ -113,7 +113,7 @@ t.test('any text is read or gets a typed refusal', async (t) => {
       return errorCode(error)?.startsWith('GS1_') === true
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 2, numRuns: 2000 }))
+  await t.resolves(fc.assert(property, { seed: 2, numRuns: 2000 }))
 })
 
 const dictionary = corpusPath('epcis/gs1-syntax/gs1-syntax-dictionary.txt')

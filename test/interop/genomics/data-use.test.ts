@@ -1,6 +1,6 @@
 // DUO limits against stated uses, and the sample sheet that brings them.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { allowsUse, duoId, duoTermOf, parseLimits } from '../../../interop/genomes/data-use.ts'
 import { readSampleSheet } from '../../../add-ons/genomics/interop/sample-sheet.ts'
@@ -76,7 +76,7 @@ t.test('a modifier holds unless the use is shown to meet it', async (t) => {
       allowsUse(limits, { ...USE, ...use }, NOW) ||
       !allowsUse([...limits, ...more], { ...USE, ...use }, NOW),
   )
-  t.doesNotThrow(() => fc.assert(property, { seed: 27 }), 'a further modifier never allows more')
+  await t.resolves(fc.assert(property, { seed: 27 }), 'a further modifier never allows more')
 })
 
 t.test('limits have one spelling, and a mistake is refused', async (t) => {

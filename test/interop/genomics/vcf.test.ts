@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
 import VcfParser from '@gmod/vcf'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { alleleOf, contigOf, trimAllele } from '../../../interop/genomes/alleles.ts'
 import { refuseCohortVcf } from '../../../interop/genomes/recognize.ts'
@@ -217,7 +217,7 @@ t.test('a damaged file is read or refused with a line, and each part of it is va
     fc.nat(3),
     fc.constantFrom(...'\t\n.,:;=/|<>"#0 9A', ''),
   )
-  const property = fc.asyncProperty(fc.array(edit, { maxLength: 2 }), async (edits) => {
+  const property = fc.property(fc.array(edit, { maxLength: 2 }), async (edits) => {
     let text = FAMILY
     for (const [at, length, put] of edits) text = text.slice(0, at) + put + text.slice(at + length)
     const report = await read(text).catch((error) => {
@@ -289,7 +289,7 @@ t.test('alleles and chromosomes have one spelling', async (t) => {
     const padded = trimAllele(5, ref + padding, alt + padding)
     return [again, padded].every((each) => keyOf(each) === keyOf(plain))
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 27 }))
+  await t.resolves(fc.assert(property, { seed: 27 }))
 })
 
 t.test("an array's sites without bases are left out, and the others are kept", async (t) => {

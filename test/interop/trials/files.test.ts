@@ -1,6 +1,6 @@
 // Reading trial files, and comparing outcomes.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { parseTrialFile, protocolOf, reportedOf } from '../../../add-ons/trials/cli/file.ts'
 import { outcomeChanges } from '../../../add-ons/trials/interop/outcome-changes.ts'
@@ -107,7 +107,7 @@ t.test('any JSON in any module gives a protocol or a clear error', async (t) => 
       faults.add(error.code)
     }
   })
-  fc.assert(property, { seed: 27, numRuns: 300 })
+  await fc.assert(property, { seed: 27, numRuns: 300 })
   t.strictSame([...faults], ['TRIAL_FILE_INVALID'])
 })
 
@@ -150,7 +150,7 @@ t.test('two lists have no changes exactly if they hold the same outcomes', async
     const isQuiet = outcomeChanges(a, b).length === 0
     return isQuiet === (sorted(a) === sorted(b)) && outcomeChanges(a, a.toReversed()).length === 0
   })
-  t.equal(fc.check(property, { seed: 27, numRuns: 500 }).counterexample, null)
+  await t.resolves(fc.assert(property, { seed: 27, numRuns: 500 }))
 })
 
 const real = corpusPath('trials/NCT02552212.json')

@@ -1,6 +1,6 @@
 // Alerts depend on the index alone: not on when, or from where, a node began to read it.
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { AlertLog } from '../../../node/alerts/alert-log.ts'
 import { ALERT_RULES, encodeActivity } from '../../../primitives/rows/access-alerts.ts'
@@ -168,7 +168,7 @@ t.test('a node that follows and one that restarts agree with the rules', async (
     first: fc.constantFrom(100, 120, 150),
   })
   const kinds = new Set()
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(burst, { minLength: 10, maxLength: 40, size: 'max' }),
     fc.nat(5 * DAY_MS),
     async (bursts, offsetMs) => {

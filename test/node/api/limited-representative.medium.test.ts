@@ -1,6 +1,6 @@
 // A representative at level N or R gets the same answers for two charts that differ only above his level.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { compileSharing, SHARING_TOPICS } from '../../../client/portal/sharing/choices.ts'
 import { annexTerms } from '../../../client/directives/annexes.ts'
@@ -119,7 +119,7 @@ t.test('two charts that differ only above his level give him the same answers', 
     }),
   )
   const seen = { consents: 0, reads: 0, differences: 0 }
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.constantFrom('N', 'R'),
     fc.array(step, { minLength: 10, maxLength: 22 }),
     fc.integer({ min: 1, max: 3 }),
@@ -178,7 +178,7 @@ t.test('a directive that he sees opens nothing above his level', SLOW, async (t)
     assert.deepEqual(opened, ['N'])
     opening++
   })
-  fc.assert(property, { seed: 97, numRuns: bySize({ usual: 400, full: 5000 }) })
+  await fc.assert(property, { seed: 97, numRuns: bySize({ usual: 400, full: 5000 }) })
   t.ok(opening > 20, `${opening} of those that he saw opened a record`)
 })
 

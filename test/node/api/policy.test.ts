@@ -1,6 +1,6 @@
 // What the forms offer, against what the contracts then decide.
 import { readFileSync } from 'node:fs'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { checkPolicy } from '../../../cedar/check.ts'
 import { SHARING_PURPOSES } from '../../../client/portal/sharing/choices.ts'
@@ -142,21 +142,21 @@ const allows = (policy, { action, level, purpose, ...principal }) =>
     context: { purpose, emergency: purpose === 'BTG', time: 0n, field: 'identifier' },
   }).allowed
 
-function upgraded(t, before, expected) {
+async function upgraded(t, before, expected) {
   const { source } = draftPolicyUpgrade(before, NETWORK)
   const { policy, warnings } = checkPolicy(source)
   t.ok(source.startsWith(formatPolicyFile(before)), 'every rule and setting stays')
   t.strictSame(warnings, checkPolicy(formatPolicyFile(before)).warnings)
   t.equal(draftPolicyUpgrade(policy, NETWORK), undefined, 'it is offered only once')
   const agrees = (request) => allows(policy, request) === expected(request)
-  fc.assert(fc.property(requests, agrees), { seed: 1, numRuns: 500 })
+  await fc.assert(fc.property(requests, agrees), { seed: 1, numRuns: 500 })
 }
 
 t.test('the upgrade makes a released default decide as the default of today', async (t) => {
   for (const { policy: table } of [DEFAULT_PARAMETERS, PRODUCTION_PARAMETERS]) {
     const today = defaultPolicy(table)
     const released = FIRST_PURPOSE_TABLE.map((row, at) => ({ ...row, licence: table[at].licence }))
-    upgraded(t, defaultPolicy(released), (request) => allows(today, request))
+    await upgraded(t, defaultPolicy(released), (request) => allows(today, request))
     t.equal(draftPolicyUpgrade(today, NETWORK), undefined)
   }
 })
@@ -176,5 +176,5 @@ t.test("a consortium's own rules survive the upgrade, and bind the new roles", a
     if (['midwife', 'paramedic'].includes(role) && (treats || purpose === 'BTG')) return 'nurse'
     return role === 'care-coordinator' && treats ? 'nurse' : role
   }
-  upgraded(t, own, (request) => allows(own, { ...request, role: modelFor(request) }))
+  await upgraded(t, own, (request) => allows(own, { ...request, role: modelFor(request) }))
 })

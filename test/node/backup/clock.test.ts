@@ -1,5 +1,5 @@
 // Months of a schedule under a clock that jumps, judged by the true time, which only the test knows.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { KEYSTORE_TEST_COST, sealJson } from '../../../keystore/keystore.ts'
 import { listBackups, nameOf, newestIn, nextStamp } from '../../../node/backup/catalogue.ts'
@@ -76,11 +76,11 @@ const runsWith = (more) =>
   )
 
 function holds(title, arbitraries, run) {
-  const property = fc.asyncProperty(...arbitraries, async (...values) => {
-    const broken = await run(...values)
+  const property = fc.property(...arbitraries, async (...values) => {
+    const broken = await run(...values.slice(0, arbitraries.length))
     if (broken) throw new Error(broken)
   })
-  t.test(title, (t) => t.resolves(fc.assert(property, SEEDED)))
+  t.test(title, async (t) => t.resolves(fc.assert(property, SEEDED)))
 }
 
 const errorDays = fc.option(fc.constantFrom(0, 0, 2, 5, 30, 60, 9000, -2, -30, -9000), {

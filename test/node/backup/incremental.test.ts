@@ -1,7 +1,7 @@
 // The rules of incremental backups, of retention and of the schedule, without a node.
 import { mkdirSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { listBackups, nameOf, newestIn } from '../../../node/backup/catalogue.ts'
 import { indexItems, withBases } from '../../../node/backup/changes.ts'
@@ -32,7 +32,7 @@ async function add(series, numbers) {
 }
 
 t.test('each backup of any series reads back as it was taken', async (t) => {
-  const property = fc.asyncProperty(fc.array(fc.array(fc.nat(12))), async (versions) => {
+  const property = fc.property(fc.array(fc.array(fc.nat(12))), async (versions) => {
     const series = []
     for (const each of versions) if (`${await add(series, each)}` !== `${each}`) return false
     return true
@@ -41,7 +41,7 @@ t.test('each backup of any series reads back as it was taken', async (t) => {
 })
 
 t.test('items that keep their order are stored once', async (t) => {
-  const property = fc.asyncProperty(fc.array(fc.uniqueArray(fc.nat(20))), async (versions) => {
+  const property = fc.property(fc.array(fc.uniqueArray(fc.nat(20))), async (versions) => {
     const series = []
     for (const each of versions) await add(series, each.toSorted())
     const stored = series.flat().filter(({ kind }) => kind === 'chunk')
@@ -61,7 +61,7 @@ t.test('retention deletes exactly its own old series, but not the last good one'
       (one) => gone.includes(one) === (one.owner === 'own' && one.series !== 0 && !isNeeded(one)),
     )
   })
-  t.doesNotThrow(() => fc.assert(property, SEEDED))
+  await t.resolves(fc.assert(property, SEEDED))
 })
 
 t.test('a folder gives its newest complete backup, and keeps what is not a backup', async (t) => {

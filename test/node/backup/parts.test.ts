@@ -1,7 +1,7 @@
 // Checks the encrypted stream of a backup: what goes in comes out, and nothing else does.
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ContentCheck } from '../../../node/backup/check.ts'
 import { fileItems } from '../../../node/backup/file-source.ts'
@@ -26,7 +26,7 @@ async function written(items: Item[]) {
 
 t.test('any changed bit, cut or addition is noticed', async (t) => {
   const chunks = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 4 })
-  const property = fc.asyncProperty(chunks, fc.nat(), fc.nat(7), async (values, place, bit) => {
+  const property = fc.property(chunks, fc.nat(), fc.nat(7), async (values, place, bit) => {
     const { files, read } = await written(values.map(chunk))
     assert.deepEqual(await read(), values.map(chunk))
     const whole = files.get('000001.part')!

@@ -1,6 +1,6 @@
 // A node that prunes deletes exactly the lookup rows of pruned blocks, wherever it is stopped.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { LookupRows } from '../../../node/chain/lookup-rows.ts'
 import { blockHashOf, encodeBlock } from '../../../primitives/block.ts'
@@ -136,6 +136,6 @@ t.test(
     }
     const shelves = fc.array(range, { minLength: 3, maxLength: 3 })
     const lives = fc.array(life, { minLength: 3, maxLength: 8 })
-    await fc.assert(fc.asyncProperty(shelves, lives, holds), { seed: 102, numRuns: 150 })
+    await fc.assert(fc.property(shelves, lives, holds), { seed: 102, numRuns: 150 })
   },
 )

@@ -1,6 +1,6 @@
 // What nodes and the audit trail work out from parts of a log equals what folding all of it gives.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { OpenedRecords } from '../../../client/audit/opened-records.ts'
 import { authorityFor } from '../../../contracts/access/authority.ts'
@@ -167,7 +167,7 @@ t.test('lists, changes, the feed and old decisions agree with the folded chart',
   const reached = new Set()
   const moves = fc.array(move, { minLength: 20, maxLength: 30 })
   await fc.assert(
-    fc.asyncProperty(moves, (each) => play(each, reached)),
+    fc.property(moves, (each) => play(each, reached)),
     { seed: 1, numRuns: 6, endOnFailure: true },
   )
   t.same([...reached].sort(), kinds)

@@ -1,7 +1,7 @@
 // The time of a waiting message is never later than its arrival, and at most half a minute earlier
 // than the look before that.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { QueueTimes } from '../../../node/records/queue-times.ts'
 import { silentLogger } from '../../../primitives/ports.ts'
@@ -36,5 +36,5 @@ t.test('for any run of arrivals and finishes', async (t) => {
       }
     }
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  await t.resolves(fc.assert(property, { seed: 1 }))
 })

@@ -1,5 +1,5 @@
 // A node reports an outage when too few voters work, and never for an election, a restart or load.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { OutageWatch } from '../../../node/runtime/outage-watch.ts'
 
@@ -104,5 +104,5 @@ t.test('no run of faults that each pass within four seconds is an outage', async
     }
     return true
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 1 }))
+  await t.resolves(fc.assert(property, { seed: 1 }))
 })

@@ -1,6 +1,6 @@
 // Old notices leave the database for the archive, are listed as before, and are never deleted.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { NodeFamily } from '../../../node/api/family/family.ts'
 import { NodeNotices } from '../../../node/api/family/notices.ts'
@@ -77,7 +77,7 @@ t.test('whenever the members vote, every notice is listed and snapshots agree', 
     assert.equal(left.length, told.filter(({ key }) => heightOf(key) >= horizon).length)
     assert.deepEqual(await findings(prompt, [...decided, ...told]), [])
   }
-  await fc.assert(fc.asyncProperty(periods, fc.nat(2), holds), { seed: 102, numRuns: 5 })
+  await fc.assert(fc.property(periods, fc.nat(2), holds), { seed: 102, numRuns: 5 })
 })
 
 t.test('an archive from before protocol 6 leaves the notices where they are', async (t) => {

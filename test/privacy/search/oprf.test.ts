@@ -1,7 +1,7 @@
 // The threshold OPRF, against RFC 9497 and an independent implementation.
 import { readFileSync } from 'node:fs'
 import { ristretto255, ristretto255_oprf as reference } from '@noble/curves/ed25519.js'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { concatBytes, fromHex, toHex } from '../../../primitives/bytes.ts'
 import { loadGroup, randomScalar } from '../../../privacy/search/group.ts'
@@ -66,7 +66,7 @@ t.test('any t holders give the output of the whole key, and fewer do not', async
       t.notSame(oprf.finalize(group, [blinded], answers.slice(1)), [expected])
     },
   )
-  fc.assert(property, { seed: 24, numRuns: 12 })
+  await fc.assert(property, { seed: 24, numRuns: 12 })
 })
 
 t.test('a wrong evaluation fails its proof, and the identity is refused', async (t) => {

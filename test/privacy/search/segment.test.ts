@@ -1,6 +1,6 @@
 // Segments, terms and date ranges.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { concatBytes, utf8Bytes } from '../../../primitives/bytes.ts'
 import { sha256 } from '../../../primitives/hash.ts'
@@ -35,27 +35,23 @@ t.test('a token finds what a plaintext search finds', async (t) => {
   const record = fc.tuple(fc.subarray(['a', 'b', 'c']), fc.option(day, { nil: undefined }))
   const range = fc.option(fc.tuple(day, day), { nil: undefined })
   let hits = 0
-  const property = fc.asyncProperty(
-    fc.array(record, { maxLength: 30 }),
-    range,
-    async (all, days) => {
-      const id = random.bytes(16)
-      const items = all.map(([values, date], n) => itemOf(n, values, date))
-      const segment = new Segment(await build(id, items))
-      const [since, until] = days?.toSorted() ?? []
-      const found = [...segment.find('code', token(id, 'a', days && { since, until }))]
-      const expected = items.filter(
-        ({ terms, date }) => terms[0]?.value === 'a' && (!days || (date >= since && date <= until)),
-      )
-      hits += found.length
-      const actual = found.map(([position, flag]) => `${segment.item(position).version} ${flag}`)
-      return (
-        String(actual.sort()) === String(expected.map((e) => `${e.version} ${e.flagged}`).sort()) &&
-        items.every(({ subject, key }) => segment.has(subject, key)) &&
-        !segment.has(bytes32('subject 0'), new Uint8Array(16))
-      )
-    },
-  )
+  const property = fc.property(fc.array(record, { maxLength: 30 }), range, async (all, days) => {
+    const id = random.bytes(16)
+    const items = all.map(([values, date], n) => itemOf(n, values, date))
+    const segment = new Segment(await build(id, items))
+    const [since, until] = days?.toSorted() ?? []
+    const found = [...segment.find('code', token(id, 'a', days && { since, until }))]
+    const expected = items.filter(
+      ({ terms, date }) => terms[0]?.value === 'a' && (!days || (date >= since && date <= until)),
+    )
+    hits += found.length
+    const actual = found.map(([position, flag]) => `${segment.item(position).version} ${flag}`)
+    return (
+      String(actual.sort()) === String(expected.map((e) => `${e.version} ${e.flagged}`).sort()) &&
+      items.every(({ subject, key }) => segment.has(subject, key)) &&
+      !segment.has(bytes32('subject 0'), new Uint8Array(16))
+    )
+  })
   await fc.assert(property, { seed: 24, numRuns: 150 })
   t.ok(hits > 100)
 })
@@ -88,7 +84,7 @@ t.test('a range is covered exactly, within the padded number of tags', async (t)
     const expected = Number(probe >= since && probe <= until)
     return matches(since) === 1 && matches(until) === 1 && matches(probe) === expected
   })
-  fc.assert(property, { seed: 24, numRuns: 300 })
+  await fc.assert(property, { seed: 24, numRuns: 300 })
   t.ok(coverOf({ since: '1900-01-02', until: '2099-12-30' }).length <= RANGE_TAGS)
   t.same(bucketsOf('2024-12-31T23:30:00-05:00'), ['2025', '2025-01', '2025-01-01'])
   for (const range of [{ since: '2025-02-30' }, { since: '2025-03-02', until: '2025-03-01' }])
@@ -122,32 +118,29 @@ t.test('terms are found however they are spelled, and malformed ones are refused
 
 t.test('a head finds just the parts with a term, and equal parts share no keys', async (t) => {
   const values = ['a', 'b', 'c', 'd']
-  const property = fc.asyncProperty(
-    fc.array(fc.subarray(values), { maxLength: 6 }),
-    async (lists) => {
-      const id = random.bytes(16)
-      const built = await Promise.all(
-        lists.map((list) => buildPart(id, [itemOf(1, list)], { outputOf, random })),
+  const property = fc.property(fc.array(fc.subarray(values), { maxLength: 6 }), async (lists) => {
+    const id = random.bytes(16)
+    const built = await Promise.all(
+      lists.map((list) => buildPart(id, [itemOf(1, list)], { outputOf, random })),
+    )
+    const bytes = buildHead(built.map(({ part }) => part))
+    const head = await Head.open(async ({ at, length }) => bytes.subarray(at, at + length))
+    assert.deepEqual(buildHead(await head.withFilters()), bytes)
+    for (const value of values) {
+      const { key } = token(id, value)
+      assert.deepEqual(
+        await head.mayHave(key),
+        lists.map((list) => list.includes(value)),
       )
-      const bytes = buildHead(built.map(({ part }) => part))
-      const head = await Head.open(async ({ at, length }) => bytes.subarray(at, at + length))
-      assert.deepEqual(buildHead(await head.withFilters()), bytes)
-      for (const value of values) {
-        const { key } = token(id, value)
+      assert.ok(!(await head.mayHave(token(random.bytes(16), value).key)).includes(true))
+      for (const [i, { part }] of built.entries()) {
+        const own = { key: partKey(part.id, key), dates: null }
         assert.deepEqual(
-          await head.mayHave(key),
-          lists.map((list) => list.includes(value)),
+          built.map((each) => new Segment(each.bytes).find('code', own).size === 1),
+          lists.map((list, n) => n === i && list.includes(value)),
         )
-        assert.ok(!(await head.mayHave(token(random.bytes(16), value).key)).includes(true))
-        for (const [i, { part }] of built.entries()) {
-          const own = { key: partKey(part.id, key), dates: null }
-          assert.deepEqual(
-            built.map((each) => new Segment(each.bytes).find('code', own).size === 1),
-            lists.map((list, n) => n === i && list.includes(value)),
-          )
-        }
       }
-    },
-  )
+    }
+  })
   await t.resolves(fc.assert(property, { seed: 45, numRuns: 30 }))
 })

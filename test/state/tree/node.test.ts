@@ -1,5 +1,5 @@
 // Goal: a node that is changed in place as bytes is the node that the plain rule gives. Method: random changes beside a list of slots that is joined anew each time.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { deepStrictEqual } from 'node:assert'
 import { digestOf } from '../../../state/tree/digest.ts'
@@ -17,7 +17,7 @@ function mustHold(node: TreeNode, slots: readonly Subtree[]): void {
 }
 
 t.test('after any changes every position is the join of its halves, also when read from the row, and the node before is untouched', async (t) => {
-  t.doesNotThrow(() => fc.assert(fc.property(fc.array(changes), (rounds) => {
+  await t.resolves(fc.assert(fc.property(fc.array(changes), (rounds) => {
     const slots: Subtree[] = []
     let node = TreeNode.EMPTY
     for (const round of rounds) {

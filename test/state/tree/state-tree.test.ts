@@ -1,5 +1,5 @@
 import t from 'tap'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { readFileSync } from 'node:fs'
 import { createHash } from 'node:crypto'
 import { fromHex, toHex, utf8Bytes } from '../../../primitives/bytes.ts'
@@ -59,7 +59,7 @@ const key = fc.integer({ min: 0, max: 400 }).map((n) => utf8Bytes(`key ${n}`))
 const writes = fc.array(fc.tuple(key, fc.option(fc.uint8Array({ maxLength: 3 }), { nil: undefined })), { maxLength: 120 })
 
 t.test('after any series of batches the root is that of the set alone, no node is left over, and every key proves present or absent', async (t) => {
-  fc.assert(fc.property(fc.array(writes, { minLength: 1, maxLength: 6 }), (batches) => {
+  await fc.assert(fc.property(fc.array(writes, { minLength: 1, maxLength: 6 }), (batches) => {
     const tree = new Rows()
     const set = new Map<string, readonly [Uint8Array, Uint8Array]>()
     for (const batch of batches) {

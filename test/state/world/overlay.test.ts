@@ -1,5 +1,5 @@
 import t from 'tap'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { toHex, utf8Bytes } from '../../../primitives/bytes.ts'
 import { memoryDatabase } from '../../../state/db/memory.ts'
 import { firstDifference, STATE_LIMITS } from '../../../state/world/overlay.ts'
@@ -78,7 +78,7 @@ t.test('whatever is written, committed and rolled back, the layer equals a plain
     fc.tuple(fc.constant('delete' as const), fc.integer({ min: 0, max: 9 }), fc.constant(0)),
     fc.tuple(fc.constantFrom('begin' as const, 'commit' as const, 'rollback' as const), fc.constant(0), fc.constant(0)),
   )
-  fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
+  await fc.assert(fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
     const store = world().newLayer().store()
     let now = new Map<number, number>()
     const saved: Map<number, number>[] = []

@@ -1,6 +1,6 @@
 // The estimate of growth, from hourly measurements under a fake clock.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DAY_MS } from '../../../primitives/time.ts'
 import { growthPerDay, withMeasurement } from '../../../storage/growth/estimate.ts'
@@ -19,7 +19,7 @@ function estimates(days, bytesAt, isRunning = () => true) {
   })
 }
 
-const check = (t, property) => t.doesNotThrow(() => fc.assert(property, { seed: 1, numRuns: 100 }))
+const check = (t, property) => t.resolves(fc.assert(property, { seed: 1, numRuns: 100 }))
 const perHour = fc.integer({ min: 0, max: 1e8 })
 const someHour = fc.nat(24 * 45)
 const huge = fc.integer({ min: 1e9, max: 1e13 })
@@ -36,7 +36,7 @@ t.test('a first load, a prune and compactions never move the estimate', async (t
   const load = fc.record({ from: someHour, hours: fc.integer({ min: 1, max: 48 }), bytes: huge })
   const prune = fc.record({ at: someHour, bytes: huge })
   const compactions = fc.record({ first: fc.integer({ min: 1, max: 23 }), bytes: huge })
-  check(
+  await check(
     t,
     fc.property(perHour, load, prune, compactions, (rate, load, prune, compactions) => {
       const bytesAt = (hour) =>
@@ -50,7 +50,7 @@ t.test('a first load, a prune and compactions never move the estimate', async (t
 })
 
 t.test('a compaction that lasts over midnight does not move it', async (t) => {
-  check(
+  await check(
     t,
     fc.property(perHour, someHour, fc.nat(72), huge, (rate, from, hours, bytes) => {
       const bytesAt = (hour) => rate * hour + (hour >= from && hour < from + hours ? bytes : 0)
@@ -60,7 +60,7 @@ t.test('a compaction that lasts over midnight does not move it', async (t) => {
 })
 
 t.test('a faster growth shows within five days', async (t) => {
-  check(
+  await check(
     t,
     fc.property(perHour, perHour, fc.integer({ min: 8, max: 40 }), (rate, more, day) => {
       const bytesAt = (hour) => rate * hour + more * Math.max(0, hour - 24 * day)
@@ -70,7 +70,7 @@ t.test('a faster growth shows within five days', async (t) => {
 })
 
 t.test('a load that comes every week is growth', async (t) => {
-  check(
+  await check(
     t,
     fc.property(fc.nat(167), fc.nat(1e9), (offset, perDay) => {
       const bytesAt = (hour) => 7 * perDay * Math.floor((hour + offset) / 168)
@@ -80,7 +80,7 @@ t.test('a load that comes every week is growth', async (t) => {
 })
 
 t.test('days without a measurement delay the estimate, and do not change it', async (t) => {
-  check(
+  await check(
     t,
     fc.property(perHour, fc.uniqueArray(fc.nat(29), { maxLength: 15 }), (rate, missed) => {
       const isRunning = (hour) => !missed.includes(Math.floor(hour / 24))

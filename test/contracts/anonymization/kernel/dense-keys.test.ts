@@ -1,6 +1,6 @@
 // Combinations are numbered by first appearance, also where their keys would overflow 32 bits.
 import { deepStrictEqual } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { DenseKeys } from '../../../../contracts/anonymization/kernel/dense-keys.ts'
 
@@ -10,7 +10,7 @@ t.test('the numbers are those of a map of joined cells', async (t) => {
     const row = fc.tuple(...all.map((base) => fc.constantFrom(0, 1, base - 1)))
     return fc.tuple(fc.constant(all), fc.array(row, { maxLength: 60, size: 'max' }))
   })
-  fc.assert(
+  await fc.assert(
     fc.property(tables, ([all, rows]) => {
       const dense = new DenseKeys(rows.length)
       const keys = new Int32Array(rows.length)

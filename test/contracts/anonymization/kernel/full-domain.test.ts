@@ -1,5 +1,5 @@
 /** Goal: full-domain search finds the optimum of its metric. Method: small random tables, every node tried by brute force. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { ClassJudge } from '../../../../contracts/anonymization/kernel/privacy-models/class-test.ts'
 import { Lattice, classify, searchOptimum } from '../../../../contracts/anonymization/kernel/full-domain-search.ts'
@@ -24,7 +24,7 @@ const table = (rows: readonly (readonly [string, string, string])[]) => tableFro
 
 for (const metric of ['loss', 'entropy', 'discernibility', 'average-class-size'] as const) {
   t.test(`pruning loses nothing: ${metric} of the node found is that of the best of all nodes, and the release passes its check`, async (t) => {
-    fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 40 }), fc.integer({ min: 1, max: 4 }), fc.constantFrom('0', '0.1', '0.3', '1'), fc.boolean(), (rows, k, suppressionLimit, diverse) => {
+    await fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 40 }), fc.integer({ min: 1, max: 4 }), fc.constantFrom('0', '0.1', '0.3', '1'), fc.boolean(), (rows, k, suppressionLimit, diverse) => {
       const policy: Policy = { k, suppressionLimit, ...(diverse ? { diversity: [{ attribute: 's', kind: 'distinct', l: '2' }] } : {}) }
       const wanted = definition(policy, metric)
       const prepared = prepare(table(rows), wanted)
@@ -61,7 +61,7 @@ t.test('classification asks for a fraction of the nodes and answers for all', as
 for (const algorithm of [{ name: 'full-domain' }, { name: 'datafly' }, { name: 'joint', siteFloor: 1 }] as const) {
   t.test(`${algorithm.name}: what is suppressed leaves classes that are close to one another, and no trace`, async (t) => {
     let suppressed = 0
-    fc.assert(fc.property(fc.array(row, { minLength: 10, maxLength: 60 }), fc.constantFrom('0.3', '0.4', '0.5'), (rows, bound) => {
+    await fc.assert(fc.property(fc.array(row, { minLength: 10, maxLength: 60 }), fc.constantFrom('0.3', '0.4', '0.5'), (rows, bound) => {
       const wanted: DatasetDefinition = { ...definition({ k: 3, suppressionLimit: '0.4', closeness: [{ attribute: 's', distance: 'equal', t: bound }], likeness: [{ attribute: 's', kind: 'basic', beta: '2' }] }, 'loss'), algorithm }
       try {
         const release = anonymize(table(rows), wanted)
@@ -76,7 +76,7 @@ for (const algorithm of [{ name: 'full-domain' }, { name: 'datafly' }, { name: '
 }
 
 t.test('Datafly keeps the policy with no more suppression than allowed', async (t) => {
-  fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 40 }), fc.integer({ min: 1, max: 4 }), (rows, k) => {
+  await fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 40 }), fc.integer({ min: 1, max: 4 }), (rows, k) => {
     const wanted: DatasetDefinition = { ...definition({ k, suppressionLimit: '0.2' }, 'loss'), algorithm: { name: 'datafly' } }
     const release = anonymize(table(rows), wanted)
     return checkRelease(release, wanted, { rowCount: rows.length }).ok && release.suppressedCount <= Math.floor(rows.length / 5)

@@ -1,5 +1,5 @@
 /** Goal: institutions that add up counts make the release that the union would give, and no count that others could infer is below the floor. Method: random tables against two plain algorithms. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { anonymize, checkRelease, flatHierarchy, intervalHierarchy, JointContribution, jointHierarchies, jointRelease, JointTree, parseHierarchy, releaseHash, tableFromColumns } from '../../../../contracts/anonymization/kernel/index.ts'
 import type { DatasetDefinition, Release, Table } from '../../../../contracts/anonymization/kernel/index.ts'
@@ -43,7 +43,7 @@ function together(sites: readonly (readonly Row[])[], of: DatasetDefinition, flo
 }
 
 t.test('three sites make, to the byte, the release of the union, whoever holds which row', async (t) => {
-  fc.assert(fc.property(fc.array(fc.tuple(row, fc.integer({ min: 0, max: 2 })), { minLength: 6, maxLength: 120 }), (held) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(row, fc.integer({ min: 0, max: 2 })), { minLength: 6, maxLength: 120 }), (held) => {
     const sites = [0, 1, 2].map((site) => held.filter(([, at]) => at === site).map(([values]) => values))
     if (sites.some((rows) => rows.length === 0)) return
     const made = together(sites, definition(1), 1)
@@ -54,7 +54,7 @@ t.test('three sites make, to the byte, the release of the union, whoever holds w
 
 t.test('its classes are those of hierarchy Mondrian, which knows nothing of sites', async (t) => {
   const categorical = (algorithm: DatasetDefinition['algorithm']): DatasetDefinition => ({ ...definition(1), statistics: undefined, algorithm, attributes: definition(1).attributes.map((each) => ({ ...each, type: 'categorical' })) })
-  fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 120 }), (rows) => {
+  await fc.assert(fc.property(fc.array(row, { minLength: 6, maxLength: 120 }), (rows) => {
     const [joint, plain] = [categorical({ name: 'joint', siteFloor: 1 }), categorical({ name: 'mondrian', mode: 'hierarchy' })].map((each) => anonymize(tableOf(rows), each)) as [Release, Release]
     return joint.classSizes.join() === plain.classSizes.join() && JSON.stringify(joint.quasi.map(({ values, codes }) => [values, [...codes]])) === JSON.stringify(plain.quasi.map(({ values, codes }) => [values, [...codes]]))
   }), { numRuns: 50, seed: 12 })
@@ -62,7 +62,7 @@ t.test('its classes are those of hierarchy Mondrian, which knows nothing of site
 
 t.test('with a floor every count that a site adds to the tree is zero or at least the floor, and the release keeps k', async (t) => {
   let [vetoes, counts] = [0, 0]
-  fc.assert(fc.property(fc.array(fc.tuple(row, fc.integer({ min: 0, max: 2 })), { minLength: 40, maxLength: 150 }), (held) => {
+  await fc.assert(fc.property(fc.array(fc.tuple(row, fc.integer({ min: 0, max: 2 })), { minLength: 40, maxLength: 150 }), (held) => {
     const sites = [0, 1, 2].map((site) => held.filter(([, at]) => at === site).map(([values]) => values))
     const made = together(sites, definition(4), 4, (_, vector, isVetoed) => {
       for (const [cell, count] of vector.entries()) {
@@ -85,7 +85,7 @@ t.test('nor does a count below the floor follow when what the parts of a part te
     const rest = below.reduce((left, part) => left - known(part, value), count)
     return rest === 0 || rest >= 4
   })
-  fc.assert(fc.property(fc.array(row, { minLength: 40, maxLength: 150 }), (held) => {
+  await fc.assert(fc.property(fc.array(row, { minLength: 40, maxLength: 150 }), (held) => {
     const [rows, tree] = [new JointContribution(tableOf(held), definition(4), 4).start(), new JointTree(jointHierarchies(definition(4)), 3)]
     const root: ToldPart = { told: new Map(), below: [] }
     let open = [root]

@@ -1,6 +1,6 @@
 // Local recoding: small tables worked out by hand, seeded random tables, and UCI Adult.
 import { deepStrictEqual, ok } from 'node:assert'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { adultLoss, adultDefinition, readArxAdult } from '../../../../bench/recoding/adult.ts'
 import {
@@ -193,7 +193,7 @@ function fits(cell, value, { hierarchy, maxLevel = Infinity, maxWidth = Infinity
 
 t.test('policy and limits hold, each row is in its class, and order changes nothing', async (t) => {
   const seen = { made: 0, refused: 0, suppressing: 0 }
-  fc.assert(
+  await fc.assert(
     fc.property(anyRows, anySettings, anyPolicy, (rows, settings, policy) => {
       const definition = define(policy, settings)
       let release
@@ -233,7 +233,7 @@ t.test('policy and limits hold, each row is in its class, and order changes noth
 })
 
 t.test('a research subset keeps k, k-map and δ-presence', async (t) => {
-  fc.assert(
+  await fc.assert(
     fc.property(anyRows, fc.constantFrom({}, { hierarchy: CITY }), (rows, city) => {
       const subset = Uint8Array.from(rows, (_, at) => at % 2)
       const definition = define({ k: 2, kMap: 4, presence: { min: '0.2', max: '0.8' } }, { city })

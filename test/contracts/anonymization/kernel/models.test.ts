@@ -1,5 +1,5 @@
 /** Goal: diversity, closeness and likeness measure what their papers define. Method: the papers' examples, then brute force against the fast way. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { equalDistance, hierarchicalDistance, orderedDistance } from '../../../../contracts/anonymization/kernel/privacy-models/closeness.ts'
 import { hasEntropyDiversity, recursiveDiversity, wholeEntropyDiversity } from '../../../../contracts/anonymization/kernel/privacy-models/diversity.ts'
@@ -19,7 +19,7 @@ const number = (fixed: bigint): number => Number(fixed) / 2 ** Number(LOG_PLACES
 
 t.test('fixed-point logarithms agree with floating-point ones, and are exact for powers of two', async (t) => {
   for (const n of [1, 2, 1_024, 2 ** 40]) t.equal(log2Fixed(n), BigInt(Math.log2(n)) << LOG_PLACES)
-  fc.assert(fc.property(fc.integer({ min: 1, max: 2 ** 31 }), (n) => Math.abs(number(log2Fixed(n)) - Math.log2(n)) < 1e-13), { numRuns: 200, seed: 1 })
+  await fc.assert(fc.property(fc.integer({ min: 1, max: 2 ** 31 }), (n) => Math.abs(number(log2Fixed(n)) - Math.log2(n)) < 1e-13), { numRuns: 200, seed: 1 })
   t.ok(Math.abs(number(LN2_FIXED) - Math.LN2) < 1e-15)
   t.ok(Math.abs(number(minusLnFixed(1, 216)) - Math.log(216)) < 1e-13)
 })
@@ -60,7 +60,7 @@ t.test('entropy diversity is exact where logarithms are not: l equal values have
     t.notOk(hasEntropyDiversity(even, rational(l * 1_000 + 1, 1_000)))
     t.equal(wholeEntropyDiversity(even).num, BigInt(l))
   }
-  fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 }), fc.integer({ min: 2, max: 9 }), (counts, l) => {
+  await fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1, maxLength: 8 }), fc.integer({ min: 2, max: 9 }), (counts, l) => {
     const n = counts.reduce((a, b) => a + b)
     const entropy = -counts.reduce((sum, count) => sum + (count / n) * Math.log(count / n), 0)
     return Math.abs(entropy - Math.log(l)) < 1e-9 || hasEntropyDiversity(histogram(counts, counts), rational(l)) === entropy > Math.log(l)

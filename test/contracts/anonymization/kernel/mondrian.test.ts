@@ -1,5 +1,5 @@
 /** Goal: the Mondrian variants cut as the paper says and keep k. Method: small tables worked out by hand, then random tables against properties. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import { anonymize, checkRelease, flatHierarchy, parseHierarchy, releaseHash, releaseRows, tableFromColumns } from '../../../../contracts/anonymization/kernel/index.ts'
 import type { Algorithm, DatasetDefinition, Table } from '../../../../contracts/anonymization/kernel/index.ts'
@@ -40,7 +40,7 @@ const row = fc.tuple(fc.integer({ min: -50, max: 120 }), fc.constantFrom(...CITI
 
 for (const mode of ['strict', 'relaxed', 'hierarchy'] as const) {
   t.test(`whatever the rows, a ${mode} release passes its own check, in any order of rows the same one`, async (t) => {
-    fc.assert(fc.property(fc.array(row, { minLength: 5, maxLength: 60 }), fc.integer({ min: 1, max: 5 }), (rows, k) => {
+    await fc.assert(fc.property(fc.array(row, { minLength: 5, maxLength: 60 }), fc.integer({ min: 1, max: 5 }), (rows, k) => {
       const wanted = definition({ name: 'mondrian', mode }, k)
       const release = anonymize(table(rows), wanted)
       const { ok, findings } = checkRelease(release, wanted, { rowCount: rows.length })

@@ -1,5 +1,5 @@
 // Rounded ranges keep Mondrian's classes, cover their rows and hide the extremes of a column.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import t from 'tap'
 import {
   anonymize,
@@ -70,5 +70,5 @@ t.test('for any column the classes stay, do not overlap, and hide rare extremes'
       queryError(table, definition, made, options).median.den > 0n
     )
   })
-  t.doesNotThrow(() => fc.assert(property, { seed: 21, numRuns: 400 }))
+  await t.resolves(fc.assert(property, { seed: 21, numRuns: 400 }))
 })
