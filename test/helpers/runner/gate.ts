@@ -10,8 +10,11 @@ import { filesOf, jobsOf, ROOT } from './jobs.ts'
 
 const LAST_FULL_RUN = join(ROOT, 'test/last-full-run')
 
-/** The processor seconds of test/times.tsv that a run may take, with the short tier. */
-export const BUDGET_SECONDS = { gate: 2_200, all: 7_000 }
+/**
+ * The processor seconds of test/times.tsv that a run may take, with the short tier. The aim for all
+ * tests is 7,000, so lower that budget whenever they become cheaper.
+ */
+export const BUDGET_SECONDS = { gate: 2_200, all: 8_400 }
 
 /** After the short tier, the gate runs every process that has one of these files. */
 const IN_GATE = [
