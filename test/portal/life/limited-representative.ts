@@ -3,6 +3,7 @@ import * as emergency from '../../../client/emergency/index.ts'
 import { appointRepresentative as appoint, fetchTagKey } from '../../../client/family/index.ts'
 import { toHex } from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
+import { eventually } from '../../helpers/dev.ts'
 import { newPerson } from '../apps/scene.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
 
@@ -66,7 +67,11 @@ export async function hideAboveLevel(t, { net, rao }) {
   t.same(await sdk.listPaperSteps(him.client, subject), [])
   const terms = { identifier, purpose: 'TREAT', days: 7, message: MESSAGE }
   await sdk.sendAccessRequest(rao.client, at, terms)
-  t.match(await sdk.listAccessRequests(her.client, at, signal, subject), [{ message: MESSAGE }])
+  const hers = await eventually(
+    () => sdk.listAccessRequests(her.client, at, signal, subject),
+    ({ length }) => length > 0,
+  )
+  t.match(hers, [{ message: MESSAGE }])
   t.same(await sdk.listAccessRequests(him.client, at, signal, subject), [])
   await sdk.closeAccessRequest(him.client, at, {
     id: 'any',
