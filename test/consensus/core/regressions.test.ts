@@ -254,7 +254,7 @@ t.test('a member that claims to lead beside the leader of the term is ignored: i
   t.match(node.receive('append', { from: 3, term: 2, prevIndex: 2, prevTerm: 1, entries: [{ index: 3, term: 2, kind: 'noop', data: new Uint8Array(0) }], commit: 3 }), { code: /^MESSAGE_INVALID$/, leader: 2 })
   t.match(node.status, { lastIndex: 2, committedIndex: 2, leader: 2 })
   node.receive('append', { from: 2, term: 2, prevIndex: 2, prevTerm: 1, entries: [block(3, 2)], commit: 3 })
-  t.match(node.log.entries(3, 4, 1), [{ kind: 'block' }])
+  t.has(node.log.entries(3, 4, 1), [{ kind: 'block' }])
 })
 
 t.test('a member that claims a later term and contradicts what is committed does not end the process', async (t) => {
