@@ -1,7 +1,7 @@
 // A certificate authority for tests. It writes the DER of RFC 5280 itself, because `npm test` may
 // need no other program, and the product's library signs only asynchronously.
 import { createPrivateKey, createPublicKey, generateKeyPairSync, hash } from 'node:crypto'
-import { randomBytes, sign, X509Certificate } from 'node:crypto'
+import { randomBytes, sign, X509Certificate, type KeyObject } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -14,28 +14,39 @@ const OID = {
   basicConstraints: '551d13',
   authorityKeyId: '551d23',
 }
+const POINT_BYTES = 65
 const TRUE = Buffer.of(1, 1, 0xff)
 
-function der(tag, ...parts) {
+type Part = Buffer | string | readonly number[]
+
+function der(tag: number, ...parts: Part[]): Buffer {
   const body = Buffer.concat(parts.map((part) => Buffer.from(part)))
   const { length } = body
   const long = length < 256 ? [0x81, length] : [0x82, length >> 8, length & 0xff]
   return Buffer.concat([Buffer.of(tag, ...(length < 128 ? [length] : long)), body])
 }
-const list = (...parts) => der(TAG.list, ...parts)
-const oid = (name) => der(TAG.oid, Buffer.from(OID[name], 'hex'))
-const nameOf = (name) => list(der(TAG.set, list(oid('commonName'), der(TAG.utf8, name))))
-const extension = (name, value, ...flags) => list(oid(name), ...flags, der(TAG.octets, value))
-const publicPartOf = (key) => createPublicKey(key).export({ type: 'spki', format: 'der' })
-const idOf = (key) => hash('sha1', publicPartOf(key), 'buffer')
+const list = (...parts: Part[]) => der(TAG.list, ...parts)
+const oid = (name: keyof typeof OID) => der(TAG.oid, Buffer.from(OID[name], 'hex'))
+const nameOf = (name: string) => list(der(TAG.set, list(oid('commonName'), der(TAG.utf8, name))))
+const extension = (name: keyof typeof OID, value: Part, ...flags: Part[]) =>
+  list(oid(name), ...flags, der(TAG.octets, value))
+const publicPartOf = (key: KeyObject) =>
+  createPublicKey(key).export({ type: 'spki', format: 'der' })
+/** Hashes the curve's point, which ends the public part, as OpenSSL and Stele's own authority do. */
+const idOf = (key: KeyObject) => hash('sha1', publicPartOf(key).subarray(-POINT_BYTES), 'buffer')
 
-function dayOf(days) {
+function dayOf(days: number): Buffer {
   const time = new Date(Date.now() + days * 86_400_000).toISOString()
   return der(TAG.time, time.replaceAll(/^20|[-:T]|\.\d+/g, ''))
 }
 
 /** Writes `SUBJECT.pem` and `SUBJECT.key`. The key of `issuer` is in the same folder. */
-function writeCertificate(folder, subject, issuer, { from, until, purpose }) {
+function writeCertificate(
+  folder: string,
+  subject: string,
+  issuer: string,
+  { from, until, purpose }: { from: number; until: number; purpose: Buffer },
+) {
   const paths = { certificate: join(folder, `${subject}.pem`), key: join(folder, `${subject}.key`) }
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   writeFileSync(paths.key, privateKey.export({ type: 'pkcs8', format: 'pem' }), { mode: 0o600 })
