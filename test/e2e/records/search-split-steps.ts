@@ -47,7 +47,10 @@ export function searchSplitSteps(t, given) {
     t.same(named(last.hits), ['ben'])
     t.equal(last.remaining, pages[2].remaining - 1, 'a cursor skips the groups before it')
     const rest = await search(sugar, { hospitals, after: wholePages[0].next })
-    t.same(recordsOf(rest), recordsOf(whole).slice(1), 'a cursor from before the split serves')
+    // Pages are cut by the entries' random keys, but one page lists a patient's hits in her chart's order.
+    const paged = wholePages.flatMap(recordsOf)
+    t.same(paged.toSorted(), recordsOf(whole).toSorted())
+    t.same(recordsOf(rest), paged.slice(1), 'a cursor from before the split serves')
   })
 
   t.test('a split lookup finds the patient', SLOW, async (t) => {
