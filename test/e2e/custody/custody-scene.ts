@@ -206,11 +206,11 @@ export async function startCustodyScene(t) {
   const ana = await enrol('ana', 'patient', 1)
   const cy = await enrol('cy', 'patient', 1)
   const bo = await enrol('bo', 'patient', 2)
-  const rao = await enrol('rao', 'clinician', 4)
+  const rao = await enrol('rao', 'clinician', 2)
   await stele(
     'identity',
     'certify',
-    ...as(4),
+    ...as(2),
     '--account',
     rao,
     '--attribute',
