@@ -25,8 +25,11 @@ export async function output({ ended }) {
   return stdout
 }
 
-/** Runs `stele setup`. The returned `stele` is the guide's shell function of that name. */
-async function setUp(image, home, name) {
+/**
+ * Runs `stele setup`. The returned `alone` is the guide's shell function `stele`, which starts a
+ * container for each command. The commands of the returned `stele` share one such container.
+ */
+async function setUp(t, image, home, name) {
   const dir = join(home, name)
   const mounts = [
     { source: dir, target: '/data' },
@@ -38,12 +41,19 @@ async function setUp(image, home, name) {
     giveToUser(source)
   }
   const environment = { STELE_PASSPHRASE: PASSPHRASE, STELE_TLS_CA: '/data/tls/ca.pem' }
-  const stele = (line) =>
-    image.run([...image.config.Entrypoint, ...line.split(' ')], { mounts, environment })
+  const commandOf = (line) => [...image.config.Entrypoint, ...line.split(' ')]
+  const alone = (line) => image.run(commandOf(line), { mounts, environment })
+  const shared = image.run(['sh', '-c', 'echo; exec sleep infinity'], { mounts, environment })
+  t.teardown(() => {
+    shared.kill('SIGKILL')
+    return shared.ended
+  })
+  await shared.ready()
+  const stele = (line) => shared.exec(commandOf(line))
   const portBase = await freePortBase(10)
   const site = `--name ${name} --host localhost --port-base ${portBase} --administrator Kim`
-  await output(stele(`setup --dir /data --offline /offline ${site} --private-authority`))
-  return { dir, stele, ports: portsOf({ portBase }) }
+  await output(alone(`setup --dir /data --offline /offline ${site} --private-authority`))
+  return { dir, alone, stele, ports: portsOf({ portBase }) }
 }
 
 async function found(founder, other) {
@@ -124,8 +134,8 @@ async function checkFrozen(t, project, dir) {
 }
 
 export async function runSetupFolder(t, image, home) {
-  const town = await setUp(image, home, 'town')
-  const hill = await setUp(image, home, 'hill')
+  const town = await setUp(t, image, home, 'town')
+  const hill = await setUp(t, image, home, 'hill')
   const { dir } = town
   const units = fs.globSync(join(dir, '**/*.service'))
   t.match(text(units[0]), /^ProtectSystem=/m, 'its units have the sandbox of the one in ops/')
@@ -145,7 +155,7 @@ export async function runSetupFolder(t, image, home) {
     { code: 3, stdout: /^node is not ready\n {2}\w+: / },
     'a node that waits for its quorum is healthy, but not ready',
   )
-  const supervised = hill.stele('run --dir /data --json')
+  const supervised = hill.alone('run --dir /data --json')
   t.teardown(() => supervised.kill('SIGKILL'))
   await supervised.ready()
   await project.up('custodian', 'gateway')

@@ -52,10 +52,10 @@ export function composeProject(t, image, folder, { services, secrets: secretFile
     ]
   }
 
-  /** Like `docker compose exec`, but the service need not run. */
-  function exec(name, command, variables = {}) {
+  /** Like `docker compose run`: the command gets a new container with the service's settings. */
+  function run(name, command) {
     const { user, environment, cap_drop: droppedCapabilities } = services[name]
-    const options = { user, droppedCapabilities, environment: { ...environment, ...variables } }
+    const options = { user, droppedCapabilities, environment }
     return image.run(command, { ...options, mounts: mountsOf(services[name]) })
   }
 
@@ -67,9 +67,13 @@ export function composeProject(t, image, folder, { services, secrets: secretFile
 
   function start(name) {
     const { entrypoint, command } = services[name]
-    running[name] = exec(name, [...(entrypoint ?? image.config.Entrypoint), ...command])
+    running[name] = run(name, [...(entrypoint ?? image.config.Entrypoint), ...command])
     return running[name]
   }
+
+  /** Like `docker compose exec`, but the service need not run. */
+  const exec = (name, command) =>
+    running[name]?.isRunning() ? running[name].exec(command) : run(name, command)
 
   /** Runs the service's health check, with further arguments. */
   const check = (name, ...more) =>

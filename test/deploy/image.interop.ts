@@ -62,7 +62,7 @@ t.test("each service's health check reads that service's file", SLOW, async (t) 
 })
 
 t.test('the image', SLOW, async (t) => {
-  const image = await buildImage(subfolder('buildah'))
+  const image = await buildImage(t, subfolder('buildah'))
 
   await t.test('has no build tools, and keeps the licences', async (t) => {
     const app = join(image.root, 'app')
@@ -99,17 +99,18 @@ t.test('the image', SLOW, async (t) => {
     t.ok(fs.existsSync(join(desk, 'ceremony/opening-share-3.txt')), 'and deals credential keys')
   })
 
+  // Only the next two steps are thrifty. The others show that the image works with nothing added.
+  const cheaper = thrifty(image, subfolder('keys'))
   await t.test('prepares the trial network', SLOW, async (t) => {
     const compose = await composeFile('compose-trial.yaml')
-    const project = composeProject(t, image, subfolder('trial'), compose)
+    const project = composeProject(t, cheaper, subfolder('trial'), compose)
     await output(project.start('init'))
     const owners = project.exec('node4', ['sh', '-c', 'stat -c "%U %n" /network/*/genesis.json'])
     t.equal(await output(owners), 'node /network/node4/genesis.json')
   })
 
-  // Only this step is thrifty. The others show that the image works with nothing added.
   await t.test('runs the folder of `stele setup`', SLOW, (t) =>
-    runSetupFolder(t, thrifty(image, subfolder('keys')), subfolder('setup')),
+    runSetupFolder(t, cheaper, subfolder('setup')),
   )
   await t.test('runs the folder of `stele keygen`', SLOW, (t) =>
     runManualFolder(t, image, subfolder('manual')),

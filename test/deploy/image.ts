@@ -1,6 +1,6 @@
 // Builds the Dockerfile with Buildah, and runs commands in the image. It needs no registry and no
 // container engine: the base image is a stand-in, and a container is a chroot with its own mounts.
-import { execFile, execFileSync, spawn } from 'node:child_process'
+import { execFile, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -40,25 +40,55 @@ function commandPid(pid) {
   return commandPid(Number(execFileSync('pgrep', ['--newest', '--parent', String(pid)])))
 }
 
-/** All that Buildah stores lies in `folder`. It mounts nothing outside a container. */
-export async function buildImage(folder) {
-  const store = [`--root=${folder}/store`, `--runroot=${folder}/run`, '--storage-driver=vfs']
+/** Runs `command` with the mounts, the user and the variables of a container's process, as `docker exec` does. */
+function enter(pid, command) {
+  const read = (name) => readFileSync(`/proc/${pid}/${name}`, 'utf8')
+  const [, uid, gid] = /^Uid:\t(\d+).*\nGid:\t(\d+)/m.exec(read('status'))
+  const variables = read('environ').matchAll(/([^=]+)=([^\0]*)\0/g)
+  const env = Object.fromEntries(variables.map(([, name, value]) => [name, value]))
+  const inside = ['--mount', '--root', '--wd', `--setuid=${uid}`, `--setgid=${gid}`]
+  const args = [`--target=${pid}`, ...inside, '--', ...command]
+  return watch(spawn('nsenter', args, { env, stdio: ['ignore', 'pipe', 'pipe'] }))
+}
+
+/** Returns the id of a process in a new mount namespace. Both end with `t`, or with this process. */
+async function holdNamespace(t) {
+  const holder = watch(spawn('unshare', ['--mount', 'sh', '-c', 'echo; read -r _']))
+  t.teardown(() => {
+    holder.child.stdin.end()
+    return holder.ended
+  })
+  await holder.ready()
+  return holder.child.pid
+}
+
+/** All that Buildah stores lies in `folder`. Its mounts have a namespace of their own, so none is left behind. */
+export async function buildImage(t, folder) {
   mkdirSync(join(folder, 'tmp'), { recursive: true })
   // Nothing of the test's own environment may reach a container.
   const env = { PATH: process.env.PATH, HOME: folder, TMPDIR: join(folder, 'tmp') }
+  const holder = await holdNamespace(t)
+  const withDriver = (name) => [
+    ...[`--target=${holder}`, '--mount', 'buildah', `--storage-driver=${name}`],
+    ...[`--root=${folder}/${name}`, `--runroot=${folder}/${name}-run`],
+  ]
+  // `vfs` copies the whole tree for each layer, but it works on every file system.
+  const hasOverlay = spawnSync('nsenter', [...withDriver('overlay'), 'info'], { env }).status === 0
+  const start = withDriver(hasOverlay ? 'overlay' : 'vfs')
   async function buildah(...args) {
     const options = { env, maxBuffer: 2 ** 26 }
-    return (await promisify(execFile)('buildah', [...store, ...args], options)).stdout.trim()
+    return (await promisify(execFile)('nsenter', [...start, ...args], options)).stdout.trim()
   }
+  const mount = async (container) => `/proc/${holder}/root${await buildah('mount', container)}`
 
   const base = await buildah('from', 'scratch')
-  execFileSync('cp', ['-a', `${await installBaseImage()}/.`, await buildah('mount', base)])
+  execFileSync('cp', ['-a', `${await installBaseImage()}/.`, await mount(base)])
   await buildah('config', '--env=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin', base)
   await buildah('commit', '--format=docker', '--rm', base, (await baseImage()).name)
 
   const options = [...CHROOT, '--format=docker', '--pull-never', ...npmMounts(folder).map(volume)]
   await buildah('build', ...options, '--tag=stele', ROOT)
-  // The driver copies the whole tree for each container, so all commands share one.
+  // All commands share one container, and with it the compile cache in its /tmp.
   const container = await buildah('from', '--pull-never', 'stele')
   const { config } = JSON.parse(await buildah('inspect', '--type=image', 'stele')).Docker
   // Buildah would mount the image's anonymous volume over a folder at the same place.
@@ -79,23 +109,26 @@ export async function buildImage(folder) {
       // An engine mounts a folder before the folders inside it.
       ...mounts.toSorted((a, b) => a.target.length - b.target.length).map(volume),
     ]
-    const child = spawn('buildah', [...store, 'run', ...args, container, '--', ...command], {
+    const child = spawn('nsenter', [...start, 'run', ...args, container, '--', ...command], {
       env,
       stdio: ['ignore', 'pipe', 'pipe'],
     })
     const pid = () => commandPid(child.pid)
+    const isRunning = () => child.exitCode === null && child.signalCode === null
     /** Signals the command itself, as an engine does. */
     function kill(signal = config.StopSignal) {
-      if (child.exitCode === null && child.signalCode === null) process.kill(pid(), signal)
+      if (isRunning()) process.kill(pid(), signal)
     }
-    return { ...watch(child), pid, kill }
+    // A new container costs half a second, which is more than most commands do.
+    const exec = (other) => enter(pid(), other)
+    return { ...watch(child), pid, isRunning, kill, exec }
   }
-  return { config, run, root: await buildah('mount', container) }
+  return { config, run, root: await mount(container) }
 }
 
 /**
  * The same image, whose processes save time as those of other tests do: they share derived keys
- * through `folder`, their nodes beat slowly, and V8 does less work in the background.
+ * through `folder`, make cheap key files, beat slowly, and V8 does less work in the background.
  */
 export function thrifty(image, folder) {
   chmodSync(folder, 0o777)
@@ -105,6 +138,7 @@ export function thrifty(image, folder) {
   ]
   const flags = [
     '--import=/helpers/preloads/remember-keys.js',
+    '--import=/helpers/preloads/short-life.js',
     '--import=/helpers/time/slow-heartbeat.js',
     ...NODE_FLAGS.filter((flag) => !flag.startsWith('--import')),
   ]
