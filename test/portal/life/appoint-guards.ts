@@ -7,7 +7,7 @@ import { toIdentity } from '../../../custodian-api/patients/patient-identity.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
-import { eventually } from '../../helpers/dev.ts'
+import { afterPass } from './background.ts'
 import { addressOf, joinedPatient, newKeys } from './recovery-scene.ts'
 import { invitedOfficer } from './new-colleagues.ts'
 
@@ -148,7 +148,8 @@ async function guardRefusedInviter(t, { city, adler, weber, ask }) {
   await sdk.declineApprovalRequest(weber, city, carer.id)
 }
 
-async function replaceLostPhone(t, { weber, ask, confirm, approve, list }) {
+export async function replaceLostPhone(t, { net }): Promise<void> {
+  const { weber, ask, confirm, approve, list } = await openOffice(net)
   const baby = { name: 'Pia Novak', birthDate: aged(1) }
   const lost = await approve(weber, await ask(baby, MOTHER))
   const pia = { ...baby, account: lost.patient }
@@ -157,9 +158,15 @@ async function replaceLostPhone(t, { weber, ask, confirm, approve, list }) {
   await confirm(weber, again)
   t.match(await lost.status(), { state: 'completed' }, 'a request alone ends nothing')
   await approve(weber, again)
-  await eventually(lost.status, ({ state }) => state === 'ended')
+  await afterPass(lost.status, ({ state }) => state === 'ended')
   const acting = (await list(pia.account)).filter(({ state }) => state === 'acting')
   t.same(acting.map(({ account }) => account).sort(), [namesake.account, again.account].sort())
+}
+
+export async function guardOfficers(t, { net }): Promise<void> {
+  const office = await openOffice(net)
+  await guardOwnCase(t, office)
+  await guardRefusedInviter(t, office)
 }
 
 export async function guardAppointments(t, { net }): Promise<void> {
@@ -191,9 +198,6 @@ export async function guardAppointments(t, { net }): Promise<void> {
     await ask({ name: 'Olaf Novak', birthDate: aged(14) }, MOTHER),
   )
   t.match(await list(ofTeenager.patient), [{ level: 'N' }], 'a later parent starts at N')
-  await guardOwnCase(t, office)
-  await guardRefusedInviter(t, office)
-  await replaceLostPhone(t, office)
   const carer = await askForJoined(t, net, office)
 
   await net.gateway(1).child.stopService()
@@ -212,7 +216,7 @@ export async function guardAppointments(t, { net }): Promise<void> {
   await correct(ofTeenager.patient, aged(18))
   await net.reopenGateway(1)
 
-  const lowered = await eventually(
+  const lowered = await afterPass(
     () => list(nina.account),
     (all) => all.every(({ level }) => level === 'N'),
   )
@@ -222,9 +226,9 @@ export async function guardAppointments(t, { net }): Promise<void> {
     { name: FATHER.name, state: 'ended', grounds },
   ])
   t.match(await mother.status(), { isLowered: true })
-  await eventually(ofTeenager.status, ({ state }) => state === 'grownUp')
+  await afterPass(ofTeenager.status, ({ state }) => state === 'grownUp')
   await guardTakeover(t, net, office, { ...nina, birthDate: aged(12) })
-  await eventually(carer.status, (own) => own?.state === 'completed')
+  await afterPass(carer.status, (own) => own?.state === 'completed')
   t.match(
     await list(carer.patient),
     [{ state: 'acting', level: 'V' }],

@@ -2,7 +2,6 @@
 import { withTransport } from '../../../client/create-client.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { CommandLine } from '../../helpers/command-lines.ts'
 import { confirmAddress } from './mail-messages.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
 
@@ -12,7 +11,8 @@ const HANDLERS = { onWarning() {}, onGap() {} }
 const { signal } = new AbortController()
 
 /** Each function of the SDK is tried on a patient of its own, because one entry covers an hour. */
-async function openByProgram(t, net, { client: officer }): Promise<void> {
+export async function openByProgram(t, { net, weber }): Promise<void> {
+  const { client: officer } = weber
   const city = addressOf(net, 1)
   const socket = stele.webSocket(`${net.network.nodes[0].rpc.replace('http', 'ws')}/ws`)
   t.teardown(() => socket.close())
@@ -44,15 +44,13 @@ async function openByProgram(t, net, { client: officer }): Promise<void> {
   await Promise.all(Object.entries(ways).map(check))
 }
 
-export async function showCommands(t, { net, smtp, weber }): Promise<void> {
+export async function showCommands(t, { net, smtp, commands, weber }): Promise<void> {
   const city = addressOf(net, 1)
   const runa = await joinedPatient(net, HOLDER, [1])
   const [client] = runa.clients
   const [subject] = runa.ids
   const patient = stele.toHex(subject)
   await confirmAddress({ client, at: city }, smtp, ADDRESS)
-  const commands = new CommandLine(net.folderOf(1))
-  t.teardown(() => commands.stop())
   const locks = async () =>
     (await sdk.readLockHistory(client, city, [subject], signal)).entries.map(
       ({ actor, action, timeMs }) => `${actor} ${action}${timeMs === undefined ? ', undated' : ''}`,
@@ -62,7 +60,7 @@ export async function showCommands(t, { net, smtp, weber }): Promise<void> {
   await net.gateway(1).child.stopService()
   for (const verb of ['suspend', 'resume']) {
     const options = ['--config', 'custodian.yaml', '--account', patient]
-    t.match(await commands.run('identity', verb, ...options), { code: 0 })
+    t.match(await commands.runIn(net.folderOf(1), 'identity', verb, ...options), { code: 0 })
   }
   await net.reopenGateway(1)
   t.ok(await smtp.next(ADDRESS, /has locked your account/), 'though the gateway was down')
@@ -75,7 +73,6 @@ export async function showCommands(t, { net, smtp, weber }): Promise<void> {
   const mails = smtp.messages.filter((each) => each.to === ADDRESS && /locked/.test(each.subject))
   t.equal(mails.length, 4, 'one e-mail for each change')
 
-  await openByProgram(t, net, weber)
   const all = stele.exportAudit(weber.client, { subject: 'all', ...HANDLERS })
   await all.next()
   await all.return()

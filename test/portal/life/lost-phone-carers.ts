@@ -2,7 +2,7 @@
 // patient who chose him confirms him again.
 import { toHex } from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { eventually } from '../../helpers/dev.ts'
+import { afterPass } from './background.ts'
 import { chooseCarer, readFamilies, reads } from './lost-phone-scene.ts'
 import { confirmAddress } from './mail-messages.ts'
 import { addressOf, joinedPatient } from './recovery-scene.ts'
@@ -36,7 +36,7 @@ export async function lockCarers(t, { net, smtp, weber, haas }): Promise<void> {
     (await sdk.listLostPhoneReports(haas.client, lakeside)).find(
       ({ account }) => account === accounts[1],
     )
-  t.match(await eventually(findReport, Boolean), { name: CARER.name, acting })
+  t.match(await afterPass(findReport, Boolean), { name: CARER.name, acting })
   t.same(await oldPhoneReads(), [false, true], "another member's word locks nothing")
   await sdk.setActingAccountLocked(haas.client, lakeside, { account: accounts[1], isLocked: true })
   t.equal(await findReport(), undefined)

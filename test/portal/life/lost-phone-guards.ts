@@ -6,8 +6,8 @@ import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { loadGatewayConfig } from '../../../gateway/config/config.ts'
-import { eventually } from '../../helpers/dev.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
+import { afterPass } from './background.ts'
 import {
   appoint,
   askToAct,
@@ -21,6 +21,14 @@ import { addressOf, askToRecover, joinedPatient, newKeys } from './recovery-scen
 
 const MOTHER = { name: 'Marit Oyelaran', birthDate: '1986-08-21' }
 const child = (name) => ({ name, birthDate: `${new Date().getFullYear() - 4}-01-01` })
+
+/** Two officers approve, as commands do. Returns the petition's id. */
+async function approveRecovery([first, second], subject, keys): Promise<Uint8Array> {
+  const asked = { subject, aim: 'recovery', keys: family.publicKeysOf(keys) }
+  const { id } = await family.startPetition(first.client, asked)
+  await family.approvePetition(second.client, { petition: id, fingerprint: codeOf(keys) })
+  return id
+}
 
 export async function guardLocks(t, { net }): Promise<void> {
   const city = addressOf(net, 1)
@@ -49,7 +57,7 @@ export async function guardLocks(t, { net }): Promise<void> {
   const command = (call, args) =>
     sendAndWait(net.institution(1).client, { contract: 'identity', call, args })
   const whoReads = () => Promise.all([reads(own, son), reads(namesake, stranger)])
-  const until = (expected) => eventually(whoReads, (found) => String(found) === String(expected))
+  const until = (expected) => afterPass(whoReads, (found) => String(found) === String(expected))
 
   const ward = { subject: stele.fromHex(son.account) }
   const sharing = termsOf([ruleOf('permit', { actors: [{ kind: 'account', value: rao.id }] })])
@@ -72,7 +80,6 @@ export async function guardLocks(t, { net }): Promise<void> {
       [stranger.name, false],
     ].sort(),
   )
-  await net.restartGateway(1)
   await lock(false)
   t.same(await whoReads(), [true, true], 'an unlock resumes what the lock suspended')
   await t.resolves(raoReads())
@@ -107,22 +114,15 @@ export async function guardLocks(t, { net }): Promise<void> {
   await sdk.extendRecovery(city, keys, { member: 2, keys: family.publicKeysOf(onward) })
   await sdk.confirmShortCode(adler.client, city, { id, code: codeOf(keys) })
   const back = await appoint(net, staff, twin, MOTHER)
-  await eventually(
+  await afterPass(
     () => sdk.listRepresentatives(adler.client, city, twin.account),
     (all) => all.some(({ account, state }) => account === replaced.account && state === 'ended'),
   )
   await t.rejects(raoReadsTwin(), 'a ward who is back in the same visit loses that sharing too')
   await shareFor(back, twin, rao)
   await t.resolves(raoReadsTwin(), 'the same choices from her new phone open the chart again')
-  const recover = (newest) =>
-    family.startPetition(adler.client, { subject, aim: 'recovery', keys: newest }).then((started) =>
-      family.approvePetition(weber.client, {
-        petition: started.id,
-        fingerprint: family.fingerprintOf(newest),
-      }),
-    )
-  await recover(family.publicKeysOf(keys))
-  const status = await eventually(
+  await approveRecovery(staff, subject, keys)
+  const status = await afterPass(
     () => sdk.getRecoveryStatus(city, keys),
     ({ state }) => state === 'completed',
   )
@@ -150,7 +150,7 @@ export async function guardLocks(t, { net }): Promise<void> {
 
   const reports = () => sdk.listLostPhoneReports(haas.client, lakeside)
   const isHers = ({ account }) => account === elsewhere.account
-  const arrived = await eventually(reports, (all) => all.some(isHers))
+  const arrived = await afterPass(reports, (all) => all.some(isHers))
   t.match(arrived.find(isHers), { name: MOTHER.name, sentBy: 1 })
   t.equal(await reads(elsewhere, niece), true, 'the hospital where she only acts decides itself')
   t.same(await sdk.getRecoveryStatus(lakeside, onward), { state: 'unknown' })
@@ -158,7 +158,7 @@ export async function guardLocks(t, { net }): Promise<void> {
   t.equal((await reports()).some(isHers), false)
 
   const second = await appoint(net, staff, son, MOTHER)
-  await eventually(
+  await afterPass(
     () => sdk.listRepresentatives(adler.client, city, son.account),
     (all) => all.some(({ account, state }) => account === own.account && state === 'ended'),
   )
@@ -166,13 +166,9 @@ export async function guardLocks(t, { net }): Promise<void> {
   await t.rejects(raoReads(), 'what the lost phone shared has ended for good')
   t.equal(await reads(second, son), true)
 
-  await net.gateway(1).child.stopService()
-  await recover(family.publicKeysOf(newKeys()))
-  const { petitions } = await family.getFamily(adler.client, { subject })
-  const last = petitions.find(({ open }) => open)
-  await family.completePetition(adler.client, last.id, { wait: true })
-  await net.reopenGateway(1)
-  await eventually(
+  const last = await approveRecovery(staff, subject, newKeys())
+  await family.completePetition(adler.client, last, { wait: true })
+  await afterPass(
     () => reads(second, son),
     (isOpen) => !isOpen,
   )
@@ -185,17 +181,27 @@ export async function guardLocks(t, { net }): Promise<void> {
       `${actor} unlocked`,
     ]),
   )
-  await guardRestore(t, net, weber)
 }
 
-/** The gateway goes back to data from before a carer was chosen, and from before he was locked. */
-async function guardRestore(t, net, { client }): Promise<void> {
+/**
+ * The gateway goes back to data from before a carer was chosen, and from before he was locked.
+ * A mother's recovery is completed while it is down.
+ */
+export async function guardRestore(t, { net, adler, weber }): Promise<void> {
+  const { client } = weber
   const city = addressOf(net, 1)
+  const mother = { name: 'Sanne Kuiper', birthDate: '1984-10-11' }
   const holder = { name: 'Ugo Ferrante', birthDate: '1966-06-16' }
   const config = loadGatewayConfig(net.gateway(1).config)
   const folder = config.file(config.dataDir)
   const backup = t.testdir()
-  const aunt = await joinedPatient(net, { name: 'Zita Ferrante', birthDate: '1939-02-03' }, [1])
+  const [aunt, { ids }, son] = await Promise.all([
+    joinedPatient(net, { name: 'Zita Ferrante', birthDate: '1939-02-03' }, [1]),
+    joinedPatient(net, mother, [1]),
+    registerWard(net, 1, child('Joris Kuiper')),
+  ])
+  const oldPhone = await appoint(net, [adler, weber], son, mother)
+  const recovery = await approveRecovery([adler, weber], ids[0], newKeys())
   await net.gateway(1).child.stopService()
   cpSync(folder, backup, { recursive: true })
   await net.reopenGateway(1)
@@ -206,8 +212,10 @@ async function guardRestore(t, net, { client }): Promise<void> {
   const readsAunt = () => reads(carer, { account: stele.toHex(aunt.ids[0]) })
   await lock(true)
   t.equal(await readsAunt(), false, "a lock reaches an account that a patient's link made")
+  t.equal(await reads(oldPhone, son), true)
 
   await net.gateway(1).child.stopService()
+  await family.completePetition(adler.client, recovery, { wait: true })
   rmSync(folder, { recursive: true })
   cpSync(backup, folder, { recursive: true })
   await net.reopenGateway(1)
@@ -220,5 +228,9 @@ async function guardRestore(t, net, { client }): Promise<void> {
   t.same(
     entries.map(({ action, actor }) => `${actor} ${action}`),
     ['Jo Weber locked', 'Jo Weber unlocked', 'Jo Weber locked'],
+  )
+  await afterPass(
+    () => reads(oldPhone, son),
+    (isOpen) => !isOpen,
   )
 }

@@ -8,8 +8,8 @@ import { callPortal } from '../../../client/gateway/call.ts'
 import * as stele from '../../../client/index.ts'
 import { helperCode, invitationId } from '../../../client/portal/family/terms.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { eventually } from '../../helpers/dev.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
+import { afterPass } from './background.ts'
 import { appoint, codeOf, reads, registerWard, shareFor } from './lost-phone-scene.ts'
 import { confirmAddress } from './mail-messages.ts'
 import { addressOf, askToRecover, clientOf, joinedPatient, newKeys } from './recovery-scene.ts'
@@ -50,7 +50,7 @@ async function askForRecovery(net, [adler, weber], subject: Uint8Array) {
     const asked = { subject, aim: 'recovery', keys: family.publicKeysOf(keys) }
     const { id: petition } = await family.startPetition(adler.client, asked)
     await family.approvePetition(weber.client, { petition, fingerprint: codeOf(keys) })
-    const { acting } = await eventually(
+    const { acting } = await afterPass(
       () => sdk.getRecoveryStatus(city, keys),
       ({ state }) => state === 'completed',
     )
@@ -111,13 +111,13 @@ export async function recoverOwnAccount(t, { net, smtp, adler, weber, rao }): Pr
   await lock(false)
 
   await appoint(net, staff, twin, DAUGHTER)
-  await eventually(
+  await afterPass(
     () => reads(replaced, twin),
     (isOpen) => !isOpen,
   )
   t.same(await whoIsShared(), [true, true, true])
   const approve = await askForRecovery(net, staff, helper)
-  await eventually(
+  await afterPass(
     () => raoReads(twin),
     (isOpen) => !isOpen,
   )

@@ -40,7 +40,8 @@ async function openOffice(net) {
   return { city, adler, weber, invite, secretOf, redeem, correct, history }
 }
 
-async function guardChildren(t, { city, adler, invite, secretOf, redeem, correct }) {
+export async function guardChildren(t, { net }): Promise<void> {
+  const { city, adler, invite, secretOf, redeem, correct } = await openOffice(net)
   const baby = { name: 'Bo Ferro', birthDate: aged(2) }
   const withoutChart = await invite(adler, baby)
   t.equal(withoutChart.isOnlyForRepresentative, true)
@@ -121,7 +122,6 @@ async function guardOpenings(t, { city, adler, weber }, { account }, other) {
 export async function nameStaff(t, { net }): Promise<void> {
   const office = await openOffice(net)
   const { city, adler, weber, invite, history } = office
-  await guardChildren(t, office)
   const bypassed = await nameOperatorClaims(t, net, office)
 
   const invitation = await invite(await invitedOfficer(net, adler, 'Zed Invented'), ALMA)

@@ -5,7 +5,7 @@ import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { ruleOf, termsOf } from '../../helpers/worlds/consent-world.ts'
-import { eventually } from '../../helpers/dev.ts'
+import { afterPass } from './background.ts'
 import { codeOf } from './lost-phone-scene.ts'
 import { addressOf, joinedPatient, newKeys } from './recovery-scene.ts'
 
@@ -80,7 +80,7 @@ export async function guardRecovery(t, { net, adler, weber, haas }): Promise<voi
 
   const vetoed = await ask()
   await family.stopPetition(sister.clients[0], (await approve(adler.client, vetoed.keys)).id)
-  await eventually(
+  await afterPass(
     () => statusOf(vetoed),
     ({ state }) => state === 'stopped',
   )
@@ -126,7 +126,7 @@ export async function guardRecovery(t, { net, adler, weber, haas }): Promise<voi
   await net.reopenGateway(1)
   t.same((await statusOf(own)).onward, [{ member: 2 }])
   await net.reopenGateway(2)
-  await eventually(
+  await afterPass(
     () => statusOf(own),
     ({ state }) => state === 'completed',
   )
@@ -135,7 +135,7 @@ export async function guardRecovery(t, { net, adler, weber, haas }): Promise<voi
     (await sdk.listApprovalRequests(haas.client, lakeside)).filter(({ name }) =>
       name.includes('Brandt'),
     )
-  const arrived = await eventually(brandts, ({ length }) => length > 0)
+  const arrived = await afterPass(brandts, ({ length }) => length > 0)
   t.same(
     arrived.map((each) => [each.patient, each.keys, each.sentBy]),
     [[stele.toHex(hana.ids[1]), sdk.hexKeys(family.publicKeysOf(onward)), 1]],
@@ -149,7 +149,7 @@ export async function guardRecovery(t, { net, adler, weber, haas }): Promise<voi
   t.equal(await approve(adler.client, onward, hana.ids[1]).catch(sdk.errorCode), 'RPC_NOT_FOUND')
   await approve(haas.client, onward, hana.ids[1])
   await family.vetoPetitions(hana.clients[1])
-  await eventually(
+  await afterPass(
     () => sdk.getRecoveryStatus(lakeside, onward),
     ({ state }) => state === 'stopped',
   )

@@ -4,8 +4,7 @@ import { sendAndWait } from '../../../client/actions/wait-for-receipt.ts'
 import * as family from '../../../client/family/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
 import { fromHex, toHex } from '../../../primitives/bytes.ts'
-import { CommandLine } from '../../helpers/command-lines.ts'
-import { eventually } from '../../helpers/dev.ts'
+import { afterPass } from './background.ts'
 import { appoint, codeOf, reads, registerWard } from './lost-phone-scene.ts'
 import { confirmAddress } from './mail-messages.ts'
 import * as scene from './recovery-scene.ts'
@@ -37,7 +36,7 @@ export async function vetoWhileLocked(t, { net, adler }): Promise<void> {
   t.equal((await family.getFamily(adler.client, { subject })).attested, false)
 }
 
-export async function overruleThief(t, { net, smtp, adler, weber }): Promise<void> {
+export async function overruleThief(t, { net, smtp, commands, adler, weber }): Promise<void> {
   const city = scene.addressOf(net, 1)
   const [ida, ward] = await Promise.all([
     scene.joinedPatient(net, HOLDER, [1]),
@@ -61,19 +60,21 @@ export async function overruleThief(t, { net, smtp, adler, weber }): Promise<voi
   const atDesk = async () => (await sdk.listApprovalRequests(weber.client, city, { patient }))[0]
   await approve(adler)
   await family.vetoPetitions(stolen)
-  await eventually(status, ({ overrule }) => overrule === 'needsKey')
+  await afterPass(status, ({ overrule }) => overrule === 'needsKey')
   t.match(await atDesk(), { overrule: 'needsKey' })
   t.equal(await approve(adler).catch(sdk.causeOf), 'OFFICERS_BARRED')
 
-  const commands = new CommandLine(net.folderOf(1))
-  t.teardown(() => commands.stop())
   const shown = scene.overruleCommand(net.chain.id, asked)
   const overrule = (heard, ...flags) =>
-    commands.run(...wordsOf(shown.replace(/CODE(?="$)/, heard)).slice(1), ...flags)
+    commands.runIn(
+      net.folderOf(1),
+      ...wordsOf(shown.replace(/CODE(?="$)/, heard)).slice(1),
+      ...flags,
+    )
   t.match((await overrule('1111 2222 3333 4444 5555 6666')).stderr, /CLIENT_FINGERPRINT_DIFFERS/)
   const signed = await overrule(code.replaceAll('-', ' '))
   t.match(signed.stdout, /^Signed for \w+\. Two officers must approve/)
-  await eventually(status, ({ overrule }) => overrule === 'signed')
+  await afterPass(status, ({ overrule }) => overrule === 'signed')
   t.match(await atDesk(), { state: 'collecting', overrule: 'signed' })
 
   const request = await approve(adler)
@@ -89,7 +90,7 @@ export async function overruleThief(t, { net, smtp, adler, weber }): Promise<voi
   await approve(weber)
   for (const words of [/^Your locked account will move/, /^Last reminder/])
     for (const address of ADDRESSES) t.ok(await smtp.next(address, words), `${address} is told`)
-  await eventually(status, ({ state, isLocked }) => state === 'completed' && !isLocked)
+  await afterPass(status, ({ state, isLocked }) => state === 'completed' && !isLocked)
   t.equal((await sdk.getAccountAccess(adler.client, city, patient)).isLocked, false)
   await t.rejects(family.getFamily(stolen), { code: 'RPC_UNAUTHENTICATED' })
   t.equal(await reads(acting, ward), false, 'her unlock leaves the old phone shut out of her ward')

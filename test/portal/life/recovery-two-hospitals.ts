@@ -2,7 +2,7 @@
 import * as family from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as sdk from '../../../main/sdk/portal.ts'
-import { eventually } from '../../helpers/dev.ts'
+import { afterPass } from './background.ts'
 import { codeOf, newWallet } from './lost-phone-scene.ts'
 import { addressOf, askToRecover, clientOf, joinedPatient } from './recovery-scene.ts'
 
@@ -37,14 +37,14 @@ export async function recoverAtTwoHospitals(t, { net, adler, weber, rao }): Prom
   await sdk.confirmShortCode(adler.client, city, { id, code: codeOf(keys[0]) })
   for (const { client } of [adler, weber]) await family.startPetition(client, asked[0])
 
-  const told = await eventually(
+  const told = await afterPass(
     () => sdk.listRecoveryKeys(son.clients[0], lakeside, stele.toHex(lost.ids[1])),
     (answer) => answer.keys.length > 0,
   )
   t.same([told.name, told.keys.map(family.fingerprintOf)], [HOLDER.name, [codeOf(keys[1])]])
   await family.startPetition(son.clients[0], asked[1])
   for (const [index, at] of [city, lakeside].entries()) {
-    const { account } = await eventually(
+    const { account } = await afterPass(
       () => sdk.getRecoveryStatus(at, keys[index]),
       ({ state, isLocked }) => state === 'completed' && !isLocked,
     )

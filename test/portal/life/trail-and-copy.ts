@@ -2,7 +2,6 @@
 import { finishRecovery } from '../../../client/family/index.ts'
 import * as stele from '../../../client/index.ts'
 import * as portal from '../../../main/sdk/portal.ts'
-import { CommandLine } from '../../helpers/command-lines.ts'
 import { testDirectory } from '../../helpers/directory.ts'
 import { newWallet, store } from './lost-phone-scene.ts'
 import { addressOf, clientOf, newKeys } from './recovery-scene.ts'
@@ -19,7 +18,7 @@ const register = (net, value, given, birthDate, ...formerNames) =>
     birthDate,
   })
 
-async function checkLookup(t, net, at, accounts): Promise<void> {
+async function checkLookup(t, { net, commands }, at, accounts): Promise<void> {
   const { client } = await net.person('weber')
   const find = async (text) => (await portal.lookUpPatients(client, at, text)).patients
   for (const text of ['dk-1', 'DK-2', 'munoz, ines', 'Ortúzar', `Munoz born ${BORN}`]) {
@@ -29,14 +28,14 @@ async function checkLookup(t, net, at, accounts): Promise<void> {
   const { wallet, passphraseFile } = net.network.people.find(({ name }) => name === 'weber')
   const options = ['--wallet', wallet, '--passphrase-file', passphraseFile]
   const places = ['--rpc', net.network.nodes[0].rpc, '--portal', at.portal]
-  const commands = new CommandLine(testDirectory(t))
-  t.teardown(() => commands.stop())
-  const audit = (subject) => commands.run('audit', '--subject', subject, ...options, ...places)
+  const folder = testDirectory(t)
+  const audit = (subject) =>
+    commands.runIn(folder, 'audit', '--subject', subject, ...options, ...places)
   t.match((await audit('DK-1')).stdout, /made a copy of[^]*Moreau/, 'both of her accounts')
   t.match((await audit('Munoz')).stderr, /more than one[^]*born 1961-04-09, DK-1[^]*DK-3/)
 }
 
-export async function trailAndCopy(t, { net, adler, weber, rao, moreau }): Promise<void> {
+export async function trailAndCopy(t, { net, commands, adler, weber, rao, moreau }): Promise<void> {
   const at = addressOf(net, 1)
   const maiden = { use: 'maiden', family: 'Ortúzar', given: ['Inés'] }
   const into = await register(net, 'DK-1', 'Inés', BORN, maiden)
@@ -63,7 +62,7 @@ export async function trailAndCopy(t, { net, adler, weber, rao, moreau }): Promi
     return [read.resources.length, closed]
   }
   t.same(await copy(weber.client), [3, 0], 'both accounts of a patient who has not joined')
-  await checkLookup(t, net, at, [into, from])
+  await checkLookup(t, { net, commands }, at, [into, from])
 
   async function join(invitee, keys) {
     const { link } = await portal.createInvitation(adler.client, at, invitee)
