@@ -22,6 +22,7 @@ import { order, oru, result } from '../../helpers/inputs/feed-messages.ts'
 import { enrolPatient, observationsAt } from '../../helpers/scenes/gateway-patient.ts'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
 import { bySize } from '../../helpers/runner/size.ts'
+import { override } from '../../helpers/time/short-waits.ts'
 import { createCountedGateway } from './counted-gateway.ts'
 
 const SIZE = bySize({
@@ -29,6 +30,9 @@ const SIZE = bySize({
   full: { singles: 100_000, bundles: 200, perBundle: 1000, volumeBytes: null, timeout: 7_200_000 },
 })
 const LONG = { timeout: SIZE.timeout }
+/** Under these limits, a flood of writes to one chart still fills several packs. */
+const FLOOD_LIMITS = bySize({ usual: { sharing: 8, waiting: 24 }, full: {} })
+const PATIENTS_IN_ROUND = bySize({ usual: [1, 16], full: [1, 16, 64] })
 
 t.setTimeout(0)
 const net = await startSampleNetwork(t, { members: 2 })
@@ -162,6 +166,7 @@ await t.test('writes that wait share a pack, and each keeps its own outcome', LO
     t.equal(response.outcome.issue[0].diagnostics, `written by ${who}`)
   }
 
+  override(t, QUEUE_LIMITS, FLOOD_LIMITS)
   const flood = await together(t, patient, () =>
     range(QUEUE_LIMITS.waiting + 1).map(() => writeHere(observation(patient))),
   )
@@ -196,7 +201,7 @@ await t.test('a write that the ledger refuses does not fail its group', LONG, as
 await t.test('a round of writes reads the ledger once, and obeys a suspension', LONG, async (t) => {
   const { own, post, account } = await countedRoutes(t)
   const patients = await Promise.all(
-    range(64).map(async () => {
+    range(PATIENTS_IN_ROUND.at(-1)).map(async () => {
       const [id, sealKey, tagKey] = range(3).map(() => client.random.bytes(32))
       return { id: toHex((await enrol(hospital, 'patient', { id, sealKey, tagKey })).account) }
     }),
@@ -213,7 +218,7 @@ await t.test('a round of writes reads the ledger once, and obeys a suspension', 
     )
     return methods.filter(isRead)
   }
-  for (const count of [1, 16, 64]) {
+  for (const count of PATIENTS_IN_ROUND) {
     let reads = await readsOf(count)
     // A first write proves its caller, and one that meets a backup reads its chart again.
     for (let left = 5; left > 0 && reads.length > 1; left--) reads = await readsOf(count)
@@ -394,7 +399,7 @@ await t.test('requests that arrive together enrol each person once', LONG, async
 
 await t.test('kill -9 in grouped writes loses and doubles nothing', LONG, async (t) => {
   const patient = await newPatient()
-  const delays = bySize({ usual: [5, 25], full: range(30).map((n) => 2 * n) })
+  const delays = bySize({ usual: [15], full: range(30).map((n) => 2 * n) })
   for (const delayMs of delays) {
     const { child } = net.gateway(1)
     let count = 0
