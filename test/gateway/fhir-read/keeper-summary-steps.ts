@@ -6,11 +6,14 @@ import { requestChart } from '../../../client/actions/request-chart.ts'
 import { askKeeper } from '../../../client/charts/ask-keeper.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import { range, RESTRICTED, SYSTEM } from './candidates-scene.ts'
 import { decidedSince } from './decided.ts'
 import { comparable, startFeed } from './keeper-feed.ts'
 
 const LONG = { timeout: 1_800_000 }
+/** The days of the chart once it has grown from five. Each has one message and four single results. */
+const DAYS = bySize({ usual: 25, full: 50 })
 const WITHOUT_VISITS = `Patient AllergyIntolerance Condition Medication MedicationRequest
   MedicationStatement MedicationDispense MedicationAdministration Observation DiagnosticReport`
   .split(/\s+/)
@@ -42,11 +45,11 @@ export async function testKeeperSummary(t, scene) {
   await feed(message('ADT^A01'), order('NW', 1, 'Warfarin'), order('NW', 2, 'Digoxin'))
   let ids
 
-  await t.test('a summary costs about the same at ten times the size', LONG, async (t) => {
+  await t.test('a summary costs about the same at several times the size', LONG, async (t) => {
     const costs = []
     for (const [count, from] of [
       [5, 0],
-      [45, 5],
+      [DAYS - 5, 5],
     ]) {
       await feed(...range(count, from).map((n) => result(n)))
       ids = await add(range(4 * count, 4 * from).map((n) => measured(n)))
@@ -62,12 +65,12 @@ export async function testKeeperSummary(t, scene) {
 
   await t.test('a summary follows stops, corrections and erasures', LONG, async (t) => {
     const { gateway } = await compareShort()
-    await feed(order('DC', 1, 'Warfarin'), result(49, 6.1, 'C'))
+    await feed(order('DC', 1, 'Warfarin'), result(DAYS - 1, 6.1, 'C'))
     await eraseRecords(client, [fromHex(ids.at(-1))])
-    await add([measured(200, { meta: RESTRICTED })])
+    await add([measured(4 * DAYS, { meta: RESTRICTED })])
     const { summary } = await compareShort({ gateway })
     t.match(summary, /"value": 6\.1/)
-    t.notMatch(summary, /"value": (?:1199|1200)/)
+    for (const n of [4 * DAYS - 1, 4 * DAYS]) t.notMatch(summary, `"value": ${1000 + n}`)
     await compareShort({ scope: WITHOUT_VISITS })
 
     const racing = startGateway()
@@ -137,7 +140,7 @@ export async function testKeeperSummary(t, scene) {
       return (await askKeeper(reader, { permit, kind: 'summary', question }))?.proposal
     }
     const before = await eventually(ask, Boolean)
-    await add([measured(201, { meta: RESTRICTED })])
+    await add([measured(4 * DAYS + 1, { meta: RESTRICTED })])
     t.strictSame(await eventually(ask, Boolean), before)
     t.notOk(await ask(11 * 60_000))
   })
