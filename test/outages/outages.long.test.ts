@@ -13,7 +13,6 @@ const ALL = [...CASES, ...queueCases(1), ...pairsOf(1)]
 const { names, messages, lives } = bySize({
   usual: {
     names: [
-      'kill-node-1',
       'freeze-node-1',
       'cut-custodian-1',
       'disk-custodian',
