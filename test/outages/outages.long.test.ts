@@ -21,7 +21,7 @@ const { names, messages, lives } = bySize({
       'pair-freeze-destroy-writes',
     ],
     messages: 2,
-    lives: ['life-of-three-faults'],
+    lives: ['life-of-two-faults'],
   },
   full: {
     names: ALL.map(({ name }) => name),

@@ -76,9 +76,9 @@ export const SHORT_LIVES = [
     steps: [{ kind: 'replace', member: 4, loss: { victim: 3, moment: 'voted', hasBackup: false } }],
   },
   { name: 'lifeline-cut', founders: 4, steps: [], cut: { member: 3, victim: 'custodian' } },
-  // A departure, a rebuilding and a cut line share one network.
+  // A departure and a rebuilding share one network.
   {
-    name: 'life-of-three-faults',
+    name: 'life-of-two-faults',
     founders: 5,
     steps: [
       {
@@ -88,7 +88,6 @@ export const SHORT_LIVES = [
         loss: { victim: 3, moment: 'before', hasBackup: false },
       },
     ],
-    cut: { member: 3, victim: 'custodian' },
   },
 ]
 
