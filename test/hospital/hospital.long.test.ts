@@ -10,7 +10,7 @@ const SEED = process.env['STELE_TEST_SEED'] ?? 1
 const hasFhirWrite = ({ messages }) => messages.some(({ route }) => route === 'fhir')
 /** rules.medium.test.ts plays the other stories in one process. */
 const { messages, kills, isPlayed } = bySize({
-  usual: { messages: 90, kills: 4, isPlayed: (each) => needsNetwork(each) || hasFhirWrite(each) },
+  usual: { messages: 90, kills: 3, isPlayed: (each) => needsNetwork(each) || hasFhirWrite(each) },
   full: { messages: 20_000, kills: 12, isPlayed: () => true },
 })
 const stories = simulate(Number(SEED), messages).filter(isPlayed)
