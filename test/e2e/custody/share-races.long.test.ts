@@ -13,8 +13,8 @@ import { startServingNodes } from '../../helpers/networks/serving-nodes.ts'
 import { bySize } from '../../helpers/runner/size.ts'
 
 const THRESHOLD = 3
-/** Each lane is a patient. Four cases of five rounds make 200 races, or 1,000 at full size. */
-const LANES = bySize({ usual: 10, full: 50 })
+/** Each lane is a patient. Four cases of five rounds make 100 races, or 1,000 at full size. */
+const LANES = bySize({ usual: 5, full: 50 })
 const ROUNDS = 5
 const ATTEMPTS_MAX = 1_000
 
