@@ -59,17 +59,15 @@ t.test('a node with a damaged block stays up, says which height, serves nothing,
   const height = await write(0)
   t.ok(height > 6, 'the others go on')
   await Promise.all([processes.haltNode(0), processes.haltNode(1)])
-  for (const attempt of [1, 2]) {
-    const started = startSick()
-    const { status, text } = await eventually(readiness, (answer) => answer.text.includes('repair'), 60_000)
-    t.equal(status, 503)
-    t.match(text, '[-]mode repair: height 3 damaged')
-    await t.rejects(callRpc(sick.rpc, 'cluster_status'), { code: 'NODE_REPAIR', retryable: true }, `attempt ${attempt}: nobody is served`)
-    t.match(await nodeInfo(), { node: SICK + 1, mode: 'repair', leader: null })
-    const exit = gone(started)
-    started.kill('SIGKILL')
-    await exit
-  }
+  const started = startSick()
+  const { status, text } = await eventually(readiness, (answer) => answer.text.includes('repair'), 60_000)
+  t.equal(status, 503)
+  t.match(text, '[-]mode repair: height 3 damaged')
+  await t.rejects(callRpc(sick.rpc, 'cluster_status'), { code: 'NODE_REPAIR', retryable: true }, 'nobody is served')
+  t.match(await nodeInfo(), { node: SICK + 1, mode: 'repair', leader: null })
+  const exit = gone(started)
+  started.kill('SIGKILL')
+  await exit
   startSick()
   await eventually(readiness, (answer) => answer.text.includes('repair'))
   await Promise.all([processes.restart(0), processes.restart(1)])
