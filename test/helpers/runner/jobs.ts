@@ -130,6 +130,10 @@ const GROUPS = [
     'e2e/evidence-gossip',
     'node/api/custody-wait',
   ].map((name) => `test/${name}.long.test.ts`),
+  // The first file blocks the next signature thread that gets work, so no other nodes may run before it.
+  ['node/replication/leadership', 'node/true-health', 'e2e/cut-off', 'e2e/node-held'].map(
+    (name) => `test/${name}.long.test.ts`,
+  ),
   ['dataset', 'family', 'records/search-index', 'records/search'].map(
     (name) => `test/e2e/${name}.long.test.ts`,
   ),
