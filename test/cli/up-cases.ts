@@ -1,4 +1,4 @@
-// Runs `stele up` as a user does: killed during its setup, started again, used by name, stopped.
+// Runs `stele up` as a user does: started, used by name, and stopped. up-kills.long.test.ts kills it.
 // test/package/install.long.test.ts tells this story, because it needs such a network anyway.
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,8 +13,6 @@ import { CommandLine } from '../helpers/command-lines.ts'
 import { eventually } from '../helpers/dev.ts'
 import { processesOf, startUp } from '../helpers/networks/up.ts'
 
-const until = (holds: () => boolean) => eventually(async () => holds(), Boolean, 300_000)
-
 async function readManual(t, { docs, portal, gateways }) {
   t.notOk(gateways.some((gateway) => new URL(gateway.portal).origin === new URL(docs).origin))
   for (const site of [docs, `${portal}/docs`])
@@ -24,19 +22,12 @@ async function readManual(t, { docs, portal, gateways }) {
 }
 
 /** `project` has the package. Returns the line of JSON, and a function that stops the network. */
-export async function upAfterKill(t, project, env) {
+export async function upThroughNpx(t, project, env) {
   /** Too deep for the custodians' sockets. */
   const data = join(project, 'a-folder-with-a-long-name'.repeat(3))
   const contexts = env.STELE_CONTEXTS
-  const nothingRuns = () => processesOf(data).length === 0
   const start = (through, ...flags) =>
     startUp(t, ['--data', data, ...flags], env, { through, cwd: project })
-
-  const killed = start('package')
-  await until(() => existsSync(join(data, 'people/ana/city-hospital.fhir.json')))
-  killed.child.kill('SIGKILL')
-  await until(nothingRuns)
-  t.notOk(existsSync(join(data, 'people/accounts.json')), 'the setup was not complete')
 
   const up = start('npx', '--json')
   const ready = JSON.parse(await up.printed(/\n/))
@@ -58,7 +49,7 @@ export async function upAfterKill(t, project, env) {
   async function stop() {
     process.kill(Number(readFileSync(join(data, 'up.lock.pid'), 'utf8')), 'SIGINT')
     t.match(await up.ended, { code: 0, stdout: /^[^\n]+\n$/ })
-    t.ok(nothingRuns())
+    t.strictSame(processesOf(data), [])
     t.match(readContexts(contexts), { current: null, contexts: [{ name: 'dev' }] })
   }
   return { ready, stop }

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { ROOT } from '../helpers/runner/jobs.ts'
 import { compileIn } from './compile-in.ts'
 import { runIn } from './run-in.ts'
-import { installSdk, PRINTED, saveFromReadme } from './sdk-project.ts'
+import { PRINTED, saveFromReadme } from './sdk-project.ts'
 
 const read = (...path) => readFileSync(join(...path), 'utf8')
 const STELE = JSON.parse(read(ROOT, 'package.json'))
@@ -85,17 +85,20 @@ async function checkLazyLibraries(t, project, env) {
   t.equal(await runIn(project, env, 'node', ...args), '2000 32\n')
 }
 
-/** The addresses are those of City Hospital on a network of `stele up`. */
-export async function useSdkPackage(t, env, { node, portal, chainId }) {
-  const project = await installSdk(t, env)
-  const constants = { NODE: `'${node}'`, PORTAL: `'${portal}'`, CHAIN_ID: `'${chainId}'` }
-  const runProgram = () => runIn(project, env, 'node', 'first-record.mjs')
-  saveFromReadme(project, 'first-record.mjs', constants)
-
+/** These checks need no network. */
+export async function checkSdkPackage(t, project, env) {
+  saveFromReadme(project, 'first-record.mjs')
   await t.test('it holds only the client', async (t) => checkContents(t, project))
   await t.test('it exports what `stele` does', (t) => checkExports(t, project, env))
   await t.test('its types check', (t) => checkTypes(t, project, env))
   await t.test('units and proofs work', (t) => checkLazyLibraries(t, project, env))
+}
+
+/** The addresses are those of City Hospital on a network of `stele up`. */
+export async function runSdkProgram(t, project, env, { node, portal, chainId }) {
+  const constants = { NODE: `'${node}'`, PORTAL: `'${portal}'`, CHAIN_ID: `'${chainId}'` }
+  const runProgram = () => runIn(project, env, 'node', 'first-record.mjs')
+  saveFromReadme(project, 'first-record.mjs', constants)
   t.match(await runProgram(), PRINTED, "the README's program shares and audits a record")
 
   saveFromReadme(project, 'first-record.mjs', { ...constants, CHAIN_ID: `'${'0'.repeat(64)}'` })

@@ -5,12 +5,13 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
 import { setYamlValue } from '../../host/yaml-writer.ts'
-import { upAfterKill, useByName } from '../cli/up-cases.ts'
+import { upThroughNpx, useByName } from '../cli/up-cases.ts'
 import { eventually } from '../helpers/dev.ts'
 import { startPostgres } from '../helpers/networks/postgres.ts'
 import { processesOf } from '../helpers/networks/up.ts'
 import { runIn } from './run-in.ts'
-import { useSdkPackage } from './sdk-steps.ts'
+import { installSdk } from './sdk-project.ts'
+import { checkSdkPackage, runSdkProgram } from './sdk-steps.ts'
 import { JOBS, LETTER, threadsOfSources } from './threads.ts'
 
 const IMPORTED_LINES = 10
@@ -61,7 +62,11 @@ export async function useProgram(t, project, inherited) {
   const launcher = join(project, 'node_modules/.bin/stele')
   const stele = (line) => runIn(project, env, launcher, ...line.split(' '))
 
-  const { ready, stop } = await upAfterKill(t, project, env)
+  // This comes before the network, because even an idle one takes processor time.
+  const sdkProject = await installSdk(t, inherited)
+  await t.test('the package stele-sdk', (t) => checkSdkPackage(t, sdkProject, inherited))
+
+  const { ready, stop } = await upThroughNpx(t, project, env)
   await t.test('the sample people are used by name', (t) => useByName(t, ready, project, env))
   const net = ready.keys
   const [{ name, rpc }] = ready.nodes
@@ -76,9 +81,9 @@ export async function useProgram(t, project, inherited) {
   })
 
   // It needs the first gateway, which a later step stops.
-  await t.test('the package stele-sdk', async (t) => {
+  await t.test("the program in stele-sdk's README", async (t) => {
     const [, chainId] = /^chain +(\w+)$/m.exec(await stele('status'))
-    await useSdkPackage(t, inherited, { node: rpc, portal: ready.portal, chainId })
+    await runSdkProgram(t, sdkProject, inherited, { node: rpc, portal: ready.portal, chainId })
   })
 
   await t.test('commands run a first load, and read a PDF', async (t) => {
