@@ -344,7 +344,7 @@ t.test('without noise, the counts are the expected ones', WITH_CORPUS, async (t)
     .split(/\r?\n/)
   t.equal(rows.length, 220)
   // Every eleven rows have substitutions, an insertion, a deletion and a site with two alleles.
-  const expected = bySize({ usual: [...rows.slice(0, 22), ...rows.slice(-22)], full: rows })
+  const expected = bySize({ usual: [...rows.slice(0, 11), ...rows.slice(-11)], full: rows })
   const found = []
   for (const row of expected) {
     const [referenceName, pos, start, referenceBases, alternateBases, , called] = row.split(',')
