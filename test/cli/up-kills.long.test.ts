@@ -22,6 +22,7 @@ import { inspectTransaction } from '../../primitives/transaction.ts'
 import { chooser } from '../helpers/choose.ts'
 import { CommandLine } from '../helpers/command-lines.ts'
 import { shortFolder } from '../helpers/custodian-door.ts'
+import { eventually } from '../helpers/dev.ts'
 import { processesOf, SLOW_HEARTBEAT, startUp } from '../helpers/networks/up.ts'
 
 const SEED = Number(process.env['STELE_TEST_SEED'] ?? 1)
@@ -123,6 +124,15 @@ await t.test('it is killed while it imports the records and sends the feed', SLO
 
 await t.test('it is killed while the gateways start', SLOW, (t) =>
   killAt(t, `${oneOf(MEMBERS)}/gateway.log`, { withServices: true, delayMsMax: 300 }),
+)
+
+await t.test('no service outlives the command that started it', SLOW, (t) =>
+  t.resolves(
+    eventually(
+      async () => processesOf(data),
+      ({ length }) => length === 0,
+    ),
+  ),
 )
 
 /** The accounts that the ledger's transactions have made, and the keys of each. */
