@@ -106,7 +106,7 @@ t.test(
     const survivor = numberOf(merge, 'PID', 3)
     const ownerOf = (message) =>
       numberOf(message, 'PID', 3) === retired ? survivor : numberOf(message, 'PID', 3)
-    const step = bySize({ usual: 16, full: 1 })
+    const step = bySize({ usual: 32, full: 1 })
     const patients = new Map(
       [...Map.groupBy(all, ownerOf)].filter(
         ([number], at) => at % step === 0 || number === survivor,

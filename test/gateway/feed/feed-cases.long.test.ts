@@ -1,6 +1,7 @@
 // Messages and documents whose right chart is known, sent over HTTP to a gateway with default settings.
 import t from 'tap'
 import { startSampleNetwork } from '../../helpers/networks/sample-network.ts'
+import { bySize } from '../../helpers/runner/size.ts'
 import {
   caseText,
   checkCharts,
@@ -18,12 +19,14 @@ const net = await startSampleNetwork(t, { members: 1 })
 const { fhir } = net
 const ingest = (body, type) => fhir(1, 'POST', '$ingest', body, { 'content-type': type })
 
-t.test('HL7 v2 messages', long(), (t) =>
-  testStreams(t, net, async (t, message, { isTraining }) => {
-    const { status, text } = await ingest(message, 'x-application/hl7-v2+er7')
-    t.match(String(status), isTraining ? /^4/ : /^200/, '$ingest', { text })
-  }),
-)
+async function deliver(t, message, { isTraining }) {
+  const { status, text } = await ingest(message, 'x-application/hl7-v2+er7')
+  t.match(String(status), isTraining ? /^4/ : /^200/, '$ingest', { text })
+}
+
+// Both routes share one pipeline, and feed-cases-mllp.long.test.ts sends every stream.
+const only = bySize({ usual: ['training', 'partial-correction', 'merge'], full: undefined })
+t.test('HL7 v2 messages', long(), (t) => testStreams(t, net, deliver, { only }))
 
 t.test('C-CDA documents', long(), async (t) => {
   for (const name of [

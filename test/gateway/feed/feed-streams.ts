@@ -112,8 +112,9 @@ async function checkCrossing(t, net, expectations) {
 /**
  * `deliver` sends one message, and checks that it is accepted unless it is for training. A chart must
  * be right as soon as its last message is acknowledged, so no case waits for the index.
+ * With `only`, it sends just the streams of those files.
  */
-export async function testStreams(t, net, deliver) {
+export async function testStreams(t, net, deliver, { only } = {}) {
   const testStream = (name, messages, check) =>
     t.test(name, long(), async (t) => {
       for (const message of messages)
@@ -122,8 +123,11 @@ export async function testStreams(t, net, deliver) {
     })
 
   t.jobs = AT_ONCE
-  for (const [name, charts] of Object.entries(MESSAGES))
-    testStream(name, messagesOf(caseText(`${name}-a.hl7`)), (t) => checkCharts(t, net, charts))
+  for (const name of only ?? Object.keys(MESSAGES)) {
+    const messages = messagesOf(caseText(`${name}-a.hl7`))
+    testStream(name, messages, (t) => checkCharts(t, net, MESSAGES[name]))
+  }
+  if (only !== undefined) return
   for (const { name, messages, expectations } of CROSSING_CASES)
     testStream(`messages that cross: ${name}`, messages, (t) => checkCrossing(t, net, expectations))
 }
