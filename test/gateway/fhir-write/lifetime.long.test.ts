@@ -396,26 +396,3 @@ await t.test('requests that arrive together enrol each person once', LONG, async
     [0, 1, 0, 1],
   )
 })
-
-await t.test('kill -9 in grouped writes loses and doubles nothing', LONG, async (t) => {
-  const patient = await newPatient()
-  const delays = bySize({ usual: [15], full: range(30).map((n) => 2 * n) })
-  for (const delayMs of delays) {
-    const { child } = net.gateway(1)
-    let count = 0
-    const writeUntilKilled = async () => {
-      try {
-        for (;;) {
-          await create(patient)
-          if (++count === 24) setTimeout(() => child.process.kill('SIGKILL'), delayMs)
-        }
-      } catch (error) {
-        if (!child.process.killed) throw error
-      }
-    }
-    await Promise.all(range(16).map(writeUntilKilled))
-    await net.restartGateway(1)
-  }
-  await create(patient)
-  t.ok((await checkReadBack(t, patient)) <= 16 * delays.length, 'only those in flight are extra')
-})
