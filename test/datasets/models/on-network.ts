@@ -14,19 +14,13 @@ import { requestedStudies } from '../../../add-ons/studies/gateway/stores.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { bySize } from '../../helpers/runner/size.ts'
-import {
-  bundleOf,
-  isRounded,
-  isRoundedFit,
-  KINDS,
-  PATIENTS,
-  PER_SITE,
-  studyOf,
-} from './patients.ts'
+import { bundleOf, isRounded, isRoundedFit, PATIENTS, PER_SITE, studyOf } from './patients.ts'
 import EXPECTED from './statsmodels.json' with { type: 'json' }
 
 const LONG = { timeout: 600_000 }
 const ROOT = join(import.meta.dirname, '../../..')
+/** fit.medium.test.ts has every kind. These two differ most in their columns and rounds. */
+const KINDS = ['linear', 'cox']
 /** Each site also gets one patient without a measurement. */
 export const MODEL_PATIENTS = PER_SITE + 1
 
@@ -50,7 +44,7 @@ export async function modelSteps(
   const clientOf = (index) => volunteerClient(net.institution(1), added.at(index))
   const study = (...args) => scene.stele.run('study', ...args, '--as', 'lindqvist')
 
-  await t.test('each kind of model equals the pooled fit of statsmodels', LONG, async (t) => {
+  await t.test('two models at once equal the pooled fits of statsmodels', LONG, async (t) => {
     added = await addPatients(net.network, before)
     // They have the same patients and run at once, so they must take turns at each site.
     const results = await Promise.all(KINDS.map((kind) => run(studyOf(kind))))
@@ -64,7 +58,7 @@ export async function modelSteps(
     const rows = parse(readFileSync(scene.stele.at(files[0])), { columns: true, cast: true })
     t.strictSame(
       rows.map(({ ratio }) => ratio),
-      results[2].models[0].terms.map(({ ratio }) => ratio.estimate),
+      results[1].models[0].terms.map(({ ratio }) => ratio.estimate),
     )
     t.hasStrict(rows[1], {
       term: 'sex=male',
@@ -169,7 +163,6 @@ export async function modelSteps(
       'cox',
       'infarction',
       'linear',
-      'logistic',
       'sugar-model',
       'too-small',
     ])
