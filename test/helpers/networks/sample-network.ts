@@ -122,7 +122,7 @@ export async function startOwnNetwork(t, { directory, members = 4, hosts } = {})
   /** Stops a gateway, sets top-level keys of its configuration, and starts it in the same process. */
   async function reopenGateway(member, changes = {}) {
     const { child, config } = gateway(member)
-    await (child.isRunning && child.hasPresentFlags ? child.stopService() : child.stop())
+    await (child.canReuseProcess ? child.stopService() : child.stop())
     for (const [key, value] of Object.entries(changes)) await setYamlValue(config, [key], value)
     network.gateways[member - 1] = await startDevGateway(folderOf(member), undefined, launch)
   }

@@ -121,9 +121,9 @@ export class ServiceHosts {
       get isRunning() {
         return host.isRunning && stopping === undefined
       },
-      /** False if a new process would preload other modules. */
-      get hasPresentFlags() {
-        return host.flags === presentFlags()
+      /** False if its process has ended, or if a new one would preload other modules. */
+      get canReuseProcess() {
+        return host.isRunning && host.flags === presentFlags()
       },
       stopService,
       async stop() {
