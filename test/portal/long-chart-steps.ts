@@ -10,21 +10,18 @@ import { labResult, newsCard, newsRows, whenSeen } from './news-steps.ts'
 import { button, card, heading, shown, tab } from './records-page.ts'
 
 const LONG = { timeout: 600_000 }
-/**
- * With Ben's 300 potassium results, the chart has about 350 records. Each further day adds ten, and
- * together they are more than the card of news lists.
- */
-const DAYS = { small: 5, large: bySize({ usual: 120, full: 320 }) }
-const NEWS_LISTED = 1000
-/** How the portal counts the whole chart. */
-export const WHOLE_COUNT = bySize({ usual: /^1\d{3} records$/, full: /^3\d{3} records$/ })
+/** A page has 100 records, so from 51 days on, each test and the doses have a second page. */
+const DAYS = { small: 5, large: bySize({ usual: 55, full: 550 }) }
+/** How the portal counts the whole chart, with Ben's other records and his appointments. */
+export const WHOLE_COUNT = bySize({ usual: /^5\d\d records$/, full: /^3\d{3} records$/ })
 const DOSES_A_DAY = 2
 const TESTS = [
   ['2951-2', 'Sodium'],
   ['2075-0', 'Chloride'],
-  ['2028-9', 'Carbon dioxide'],
-  ['1863-0', 'Anion gap'],
 ]
+const RECORDS_A_DAY = 2 * TESTS.length + DOSES_A_DAY
+/** The most that a node names as news. test/node/charts/news-limit.test.ts has that limit. */
+const NEWS_LISTED = 1000
 export const LETTER = 'Letter on the pacemaker'
 
 const timeOf = (day, hour) => new Date(Date.UTC(2024, 11, 31 - day, hour)).toISOString()
@@ -99,7 +96,7 @@ const bookings = (patient) =>
     participant: [{ actor: { reference: `Patient/${toHex(patient)}` }, status: 'accepted' }],
   }))
 
-/** Counts the bytes that a page gets from nodes, and can hold back or spoil its reads of records. */
+/** Counts the bytes that a page gets from nodes, and can hold back or alter its reads of records. */
 async function watchTraffic(page) {
   const traffic = {
     bytes: 0,
@@ -109,6 +106,8 @@ async function watchTraffic(page) {
     heldEnd: undefined,
     onEnd: undefined,
     lacksKeeper: false,
+    /** The nodes claim that so many more records are new. */
+    moreNews: 0,
   }
   const hold = () => (traffic.held = Promise.withResolvers())
   page.on('response', async (response) => {
@@ -134,7 +133,8 @@ async function watchTraffic(page) {
     })
     server.onMessage((frame) => {
       traffic.bytes += frame.length
-      socket.send(frame)
+      const raise = (count) => Number(count) + traffic.moreNews
+      socket.send(frame.includes('"isCountCut"') ? frame.replace(/(?<="count":)\d+/, raise) : frame)
     })
   })
   await page.reload()
@@ -203,22 +203,17 @@ export async function longChartSteps(t, scene) {
       call: 'advanceIndex',
       args: { subject: ben.id, volumeBytes },
     })
-  /** The bytes of Home's questions about levels, on a visit with no news. Each record's answer is one bit. */
+  /** The bytes of Home's questions about levels, on one visit. Each record's answer is one bit. */
   async function measureHome() {
     // Under an older sharing, the check for left-out documents may load the whole chart.
     await revokeConsentEverywhere(ben.client, ben.wallet, { grantee })
     await share()
     const page = await openDevice(net.gateway(1).portal, PHONE)
     const own = await watchTraffic(page)
-    async function visit(enter) {
-      await whenSeen(page, enter)
-      await see(page, /Latex/)
-      await page.waitForFunction(() => !document.querySelector('.loading'))
-    }
-    await visit(() => signInAs(page, 'Ben Okafor'))
-    const before = own.levelBytes
-    await visit(() => page.reload())
-    const bytes = own.levelBytes - before
+    await whenSeen(page, () => signInAs(page, 'Ben Okafor'))
+    await see(page, /Latex/)
+    await page.waitForFunction(() => !document.querySelector('.loading'))
+    const bytes = own.levelBytes
     t.notMatch(await shown(page), /could not check/)
     await page.context().close()
     return bytes
@@ -235,25 +230,29 @@ export async function longChartSteps(t, scene) {
     const small = await openShort()
     await setVolumeBytes(256 * 1024)
     await store(ben.id, ...sequence(DAYS.small, DAYS.large).flatMap(recordsOfDay))
+    traffic.moreNews = 1200
     await openChart()
-    const unlisted = (10 * (DAYS.large - DAYS.small) - NEWS_LISTED).toLocaleString('en')
+    const added = RECORDS_A_DAY * (DAYS.large - DAYS.small)
+    const listed = Math.min(added, NEWS_LISTED)
+    const counts = [listed, added - listed + traffic.moreNews].map((n) => n.toLocaleString('en'))
+    traffic.moreNews = 0
     t.match(
       await newsCard(doctor).innerText(),
-      new RegExp(`1,000 records since[^]*\\b${unlisted} more arrived before`),
+      new RegExp(`\\b${counts[0]} records since[^]*\\b${counts[1]} more arrived before`),
     )
     await checkScreen(t, doctor, 'long-news')
 
     // The summary has no need of an old result, so only its arrival brings it to the screen.
-    const { effectiveDateTime: _, ...late } = labResult({ name: 'Anion gap', value: 1, flag: 'LL' })
-    const [{ code }] = recordsOfDay(0).slice(6)
+    const late = labResult({ name: 'Sodium', value: 1, flag: 'LL' })
+    const [{ code }] = recordsOfDay(0)
     await openShort()
     await store(ben.id, { ...late, id: 'late-result', code, effectiveDateTime: timeOf(300, 3) })
     await openChart()
     t.ok(await isShort(), 'news needs no whole chart')
-    t.match(await newsRows(doctor), [/^Anion gap 1 mmol\/L.*Critical/])
+    t.match(await newsRows(doctor), [/^Sodium 1 mmol\/L.*Critical/])
     await tab(doctor, 'Documents')
     await button(doctor, LETTER).waitFor()
-    t.match(await newsRows(doctor), [/^Anion gap 1/], 'and stays when more is loaded')
+    t.match(await newsRows(doctor), [/^Sodium 1 /], 'and stays when more is loaded')
 
     const large = await openShort()
     t.comment(JSON.stringify({ small, large }))
@@ -347,7 +346,7 @@ export async function longChartSteps(t, scene) {
     const { entry } = JSON.parse(readFileSync(await saved.path(), 'utf8'))
     t.equal(
       entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
-      10 * DAYS.large + LASTING.length,
+      RECORDS_A_DAY * DAYS.large + LASTING.length,
     )
     await page.context().close()
   })

@@ -5,7 +5,7 @@ import { fromHex, listConsents, revokeConsent } from '../../client/index.ts'
 import { enrol } from '../../institution/enrolment/enrolment.ts'
 import { listOpenings, listRecentCharts } from '../../main/sdk/portal.ts'
 import { ed25519KeyId } from '../../primitives/signature.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../helpers/clients/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../helpers/clients/browser.ts'
 import { newsSinceNow } from '../helpers/clients/news.ts'
 import { eventually } from '../helpers/dev.ts'
 import { button, heading, shown } from './records-page.ts'
@@ -167,7 +167,7 @@ export async function newsSteps(t, net, openDevice) {
     const normal = [2, 3, 4, 5].map((hoursAgo) => labResult({ name: 'Urea', value: 5, hoursAgo }))
     const sodium = labResult({ name: 'Sodium', value: 131, flag: 'L', hoursAgo: 6 })
     await storeFor(net, 2, elsewhere, letter('Discharge letter'), sodium, ...normal)
-    await page.close()
+    await handOn(page)
     page = await signIn()
     const before = await lastInTrail()
     t.ok(await isMarked(page, name))
@@ -268,6 +268,6 @@ export async function newsSteps(t, net, openDevice) {
     await revokeConsentEverywhere(nora.client, nora.wallet, { grantee: { account: reader.id } })
     await eventually(async () => (await newsCard(page).count()) === 0, Boolean)
     t.strictSame(await listRecentCharts(reader.client, at), [])
-    await page.close()
+    await handOn(page)
   })
 }

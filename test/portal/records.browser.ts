@@ -59,7 +59,7 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     return page
   }
   await store(ana.id, HOSTILE)
-  await store(ben.id, ...Array.from({ length: 300 }, (_, at) => potassium(at)))
+  await store(ben.id, ...Array.from({ length: 40 }, (_, at) => potassium(at)))
   const patient = await open('Ana Silva', 1, '/records')
   const doctor = await open('Dr Rao', 2, '/patients')
 
@@ -324,9 +324,9 @@ t.test('records', { timeout: 6 * LONG.timeout }, async (t) => {
     await tab(page, 'Results')
     t.match(await shown(page), 'usual range: 3.5 to 5.1 mmol/L')
     await tab(page, 'All records')
-    await see(page, /^3\d\d records$/)
+    await see(page, /^[67]\d records$/)
     await button(page, 'Show more: Test results').click()
-    await see(page, /^30 of 3\d\d records/)
+    await see(page, /^30 of \d\d records/)
     t.equal(await card(page, 'Test results').getByRole('listitem').count(), 30)
     await handOn(page)
   })
