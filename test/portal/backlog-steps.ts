@@ -1,55 +1,60 @@
-// A patient and a clinician at other hospitals see that City Hospital has unapplied messages.
-import { readChart } from '../../client/actions/all.ts'
-import { withTransport } from '../../client/create-client.ts'
+// A patient and a clinician at another hospital's portal see that City Hospital has unapplied messages.
+// The test adds the warning to the nodes' answers. gateway/feed/backlog-steps.ts has real nodes give it.
 import { emergencyCardText } from '../../client/emergency/index.ts'
-import { leaveUnapplied } from '../gateway/feed/backlog-steps.ts'
 import { checkScreen, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
-import { newNumber, pid, resultOf } from '../helpers/clients/feed.ts'
-import { eventually } from '../helpers/dev.ts'
-import { DETAILS } from '../helpers/networks/chart-network.ts'
+import { press } from '../helpers/clients/portal-join.ts'
 import { enrolPatient } from '../helpers/scenes/gateway-patient.ts'
 
 const WARNING = /^City Hospital has had updates waiting since .*\d:\d\d.* may be missing\.$/
+const UNAPPLIED = { member: 1, name: 'city-hospital', sinceMs: Date.now() - 3_600_000 }
+
+function addWarning(socket) {
+  const server = socket.connectToServer()
+  const methods = new Map()
+  socket.onMessage((frame) => {
+    const { id, method } = JSON.parse(frame)
+    methods.set(id, method)
+    server.send(frame)
+  })
+  server.onMessage((frame) => {
+    const answer = JSON.parse(frame)
+    if (answer.result && methods.get(answer.id) === 'chart_records')
+      answer.result.unapplied = UNAPPLIED
+    socket.send(JSON.stringify(answer))
+  })
+}
+
+async function lock(page) {
+  await press(page, 'Lock')
+  await see(page, 'Your health records, under your control')
+}
 
 export async function backlogSteps(t, net, openDevice) {
   const { subject } = await enrolPatient(net, 1, null)
-  const rao = await net.person('rao')
-  /** Waits until every node warns, or none does. */
-  async function untilWarned(isWarned) {
-    const input = { subject, purpose: 'TREAT', details: DETAILS }
-    for (const node of net.transport.nodes()) {
-      const read = () => readChart(withTransport(rao.client, node), input)
-      await eventually(read, ({ unapplied }) => (unapplied !== undefined) === isWarned)
-    }
-  }
-  await leaveUnapplied(t, net, resultOf(pid(newNumber(), 'Ives^Ada', '19610203'), 11))
-  await untilWarned(true)
+  const page = await openDevice(net.gateway(2).portal, PHONE)
+  await page.routeWebSocket(/\/ws$/, addWarning)
+  await page.reload()
 
-  const patient = await openDevice(net.gateway(3).portal, PHONE, { locale: 'en' })
-  await signInAs(patient, 'Ana Silva')
-  await see(patient, WARNING)
-  await checkScreen(t, patient, 'home-unapplied')
-  await goTo(patient, '/records')
-  await see(patient, WARNING)
-  await patient.context().close()
+  await signInAs(page, 'Ana Silva')
+  await see(page, WARNING)
+  await checkScreen(t, page, 'home-unapplied')
+  await goTo(page, '/records')
+  await see(page, WARNING)
+  await lock(page)
 
-  const spanish = await openDevice(net.gateway(3).portal, PHONE, { locale: 'es' })
-  await signInAs(spanish, 'Ana Silva', '/records')
-  await see(spanish, 'City Hospital tiene datos pendientes desde el')
-  await checkScreen(t, spanish, 'records-unapplied-es')
-  await spanish.context().close()
-
-  const doctor = await openDevice(net.gateway(2).portal)
-  await signInAs(doctor, 'Dr Rao', '/break-glass')
+  await signInAs(page, 'Dr Rao', '/break-glass')
   const card = emergencyCardText({ chain: net.chain.id, accounts: [subject] })
-  await doctor.getByLabel('Text of the card').fill(card)
-  await doctor.getByLabel('Why is this an emergency?').fill('found unconscious')
-  for (const name of ['Continue', 'Open the summary'])
-    await doctor.getByRole('button', { name }).click()
-  await see(doctor, WARNING)
-  await checkScreen(t, doctor, 'emergency-unapplied')
-  await doctor.context().close()
+  await page.getByLabel('Text of the card').fill(card)
+  await page.getByLabel('Why is this an emergency?').fill('found unconscious')
+  for (const name of ['Continue', 'Open the summary']) await press(page, name)
+  await see(page, WARNING)
+  await checkScreen(t, page, 'emergency-unapplied')
+  await lock(page)
 
-  await net.reopenGateway(1)
-  await untilWarned(false)
+  await press(page, 'Español')
+  await page.locator('html[lang=es] .header').waitFor()
+  await signInAs(page, 'Ana Silva', '/records')
+  await see(page, 'City Hospital tiene datos pendientes desde el')
+  await checkScreen(t, page, 'records-unapplied-es')
+  await page.context().close()
 }
