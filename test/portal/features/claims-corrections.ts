@@ -1,7 +1,7 @@
 // Replacements, voids, overpayments and reviews, through the gateways and the payer's commands.
 import { utf8Bytes } from '../../../primitives/bytes.ts'
+import { CommandLine } from '../../helpers/command-lines.ts'
 import { encounter, example, read, uncited837 } from '../../helpers/inputs/claim-files.ts'
-import { spawnStele } from '../../helpers/stele.ts'
 import { admit, chartOf, officeOf } from './claims-visits.ts'
 
 /** A claim for Zoe Okafor. `use` is the frequency code, and `original` the number that it corrects. */
@@ -59,17 +59,14 @@ export async function correctionRules(t, network) {
   t.has(await payer.adjudicate(same.id), { payable: 90_00, payment: { amount: 0 }, owed: 40_00 })
 
   const { wallet, passphraseFile } = network.network.people.find(({ name }) => name === 'diaz')
-  const asPayer = (...args) =>
-    spawnStele([
-      ...['claim', ...args, '--wallet', wallet, '--passphrase-file', passphraseFile],
-      ...[
-        '--rpc',
-        network.network.nodes[3].rpc,
-        '--genesis',
-        `${network.network.directory}/genesis.json`,
-      ],
-      ...['--portal', network.gateway(4).portal],
-    ])
+  const { nodes, genesis, directory } = network.network
+  const commands = new CommandLine(directory)
+  t.teardown(() => commands.stop())
+  const options = [
+    ...['--wallet', wallet, '--passphrase-file', passphraseFile],
+    ...['--rpc', nodes[3].rpc, '--genesis', genesis, '--portal', network.gateway(4).portal],
+  ]
+  const asPayer = (...args) => commands.run('claim', ...args, ...options)
   const { claim: stray } = await submit('C', '99213', '16', 7, 'PAID-ON-PAPER')
   const held = await asPayer('adjudicate', stray.id)
   t.match(held, { code: 5, stdout: /waits for review[^]*original of this replacement is unknown/ })
