@@ -201,11 +201,12 @@ async function changeFragment(path) {
   await new Promise((resolve) => addEventListener('hashchange', resolve, { once: true }))
 }
 
+const untilLoaded = (page) =>
+  page.waitForFunction(() => document.querySelector('h1') && !document.querySelector('.loading'))
+
 /** Asserts that the screen passes axe, fits its width, shows no hex id but `ids`, and has had no fault. */
 export async function checkScreen(t, page, name, ids = []) {
-  await page.waitForFunction(
-    () => document.querySelector('h1') && !document.querySelector('.loading'),
-  )
+  await untilLoaded(page)
   if (!(await page.evaluate(() => 'axe' in window))) await page.evaluate(AXE)
   const before = page.viewportSize()
   const faults = page.faults.splice(0)
@@ -213,7 +214,8 @@ export async function checkScreen(t, page, name, ids = []) {
     await page.setViewportSize(viewport)
     await page.emulateMedia({ colorScheme })
     const view = `${viewport.width}-${colorScheme}`
-    faults.push(...(await page.evaluate(findFaults, ids)).map((fault) => `${view}: ${fault}`))
+    const found = [await page.evaluate(findViolations), await page.evaluate(findLayoutFaults, ids)]
+    faults.push(...found.flat().map((fault) => `${view}: ${fault}`))
     if (SCREENSHOTS === undefined) continue
     mkdirSync(SCREENSHOTS, { recursive: true })
     await page.screenshot({ path: join(SCREENSHOTS, `${name}-${view}.png`), fullPage: true })
@@ -223,6 +225,23 @@ export async function checkScreen(t, page, name, ids = []) {
   t.strictSame(faults, [], `${name} is accessible in both widths and themes`)
 }
 
+/**
+ * Asserts the same as `checkScreen`, but without axe and only on a phone. It is for a screen that axe
+ * sees elsewhere, in another language or with other data. A run that keeps pictures checks it in full.
+ */
+export async function checkLayout(t, page, name, ids = []) {
+  if (SCREENSHOTS !== undefined) return checkScreen(t, page, name, ids)
+  await untilLoaded(page)
+  const before = page.viewportSize()
+  await page.setViewportSize(PHONE)
+  const faults = [...page.faults.splice(0), ...(await page.evaluate(findLayoutFaults, ids))]
+  await page.setViewportSize(before)
+  t.strictSame(faults, [], `${name} fits a phone`)
+}
+
+/** The check for a screen that a test shows in English too. */
+export const checkIn = (language) => (language === 'en' ? checkScreen : checkLayout)
+
 /** Saves what a phone shows without scrolling, in the light theme, which is how the manual shows it. */
 async function savePhoneView(page, name) {
   await page.setViewportSize(PHONE)
@@ -230,16 +249,19 @@ async function savePhoneView(page, name) {
 }
 
 /** Runs in the page. */
-async function findFaults(ids) {
+async function findViolations() {
   const { violations } = await window.axe.run(document, {
     resultTypes: ['violations'],
     preload: false,
     selectors: false,
     rules: { 'target-size': { enabled: true } },
   })
-  const faults = violations.map(
-    ({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`,
-  )
+  return violations.map(({ id, nodes }) => `${id}: ${nodes[0].html} ${nodes[0].failureSummary}`)
+}
+
+/** Runs in the page. */
+function findLayoutFaults(ids) {
+  const faults = []
   if (document.documentElement.scrollWidth > innerWidth) faults.push('the page scrolls sideways')
   const shown = document.body.innerText.match(/\b(?=\d*[a-f])(?=[a-f]*\d)[0-9a-f]{12,}\b/g)
   const id = shown?.find((each) => !ids.includes(each))
