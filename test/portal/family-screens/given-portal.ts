@@ -4,7 +4,14 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { exportWallet, toHex } from '../../../client/index.ts'
 import { contentPolicy } from '../../../gateway/portal/pages.ts'
-import { checkScreen, goTo, PHONE, see, startBrowser } from '../../helpers/clients/browser.ts'
+import {
+  checkIn,
+  checkScreen,
+  goTo,
+  PHONE,
+  see,
+  startBrowser,
+} from '../../helpers/clients/browser.ts'
 import { addPasskeyDevice } from '../../helpers/clients/portal-join.ts'
 import { eventually } from '../../helpers/dev.ts'
 import { bundlePortal } from './bundles.ts'
@@ -126,7 +133,8 @@ export async function startGivenPortal(t) {
     for (const language of ['es', 'en'].filter((each) => each in words)) {
       const page = await show(person, path, answers, { language })
       for (const each of [words[language]].flat()) await see(page, each)
-      await checkScreen(t, page, language === 'en' ? name : `${name}-${language}`)
+      const checkIt = 'en' in words ? checkIn(language) : checkScreen
+      await checkIt(t, page, language === 'en' ? name : `${name}-${language}`)
     }
     return scene.page
   }

@@ -1,6 +1,6 @@
 // A patient's Home on a phone: what is new, her appointment, her messages, and an emergency's notice.
 import { DAY_MS } from '../../../primitives/time.ts'
-import { checkScreen, goTo, PHONE, see } from '../../helpers/clients/browser.ts'
+import { checkIn, goTo, PHONE, see } from '../../helpers/clients/browser.ts'
 import { press } from '../../helpers/clients/portal-join.ts'
 import { newId, noticeOf, openedChart, patient, RAO, recordOf, withNotices } from './people.ts'
 import { entryOf, withTrail } from './trail-and-copy.ts'
@@ -171,7 +171,7 @@ async function readHome(t, page, language) {
   t.notMatch(everything, SENSITIVE, 'nothing sensitive is in the page, shown or not')
   t.notMatch(everything, /Between colleagues|Only a draft|Called off|Last week|Next month/)
   await page.getByRole('link', { name: /^2 new staff notes|^Hay 2 notas del personal/ }).waitFor()
-  await checkScreen(t, page, `home-news-${language}`)
+  await checkIn(language)(t, page, `home-news-${language}`)
 
   await press(page, words.show)
   await see(page, /sertraline/i)
@@ -186,7 +186,7 @@ async function readHome(t, page, language) {
   await see(page, MARKUP)
   const topOf = async (selector) => (await page.locator(selector).first().boundingBox()).y
   t.ok((await topOf('.card .written')) < (await topOf('.patient')), 'the text comes first')
-  await checkScreen(t, page, `message-${language}`)
+  await checkIn(language)(t, page, `message-${language}`)
 
   await goTo(page, '/records')
   await page.getByRole('searchbox').first().fill('spironolactone')
@@ -196,7 +196,7 @@ async function readHome(t, page, language) {
     /Please stop your spiro.*\d{4}, \d\d:\d\d/s,
     'search finds the message',
   )
-  await checkScreen(t, page, `message-found-${language}`)
+  await checkIn(language)(t, page, `message-found-${language}`)
 }
 
 const EVENT = { emergency: newId(), clinician: RAO.account }
@@ -222,7 +222,7 @@ async function openNotice(t, { answer, announceNotice }, page, language, steps) 
   await notice.click()
   await page.locator('h1', { hasText: words.event }).waitFor()
   await see(page, 'suspected overdose')
-  await checkScreen(t, page, `emergency-event-${language}`)
+  await checkIn(language)(t, page, `emergency-event-${language}`)
   await goTo(page, '/home')
   await settle(page)
   t.equal(await notice.count(), 0, 'the notice counts as seen')

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { exportWallet, toHex } from '../../../client/index.ts'
 import { KEYSTORE_TEST_COST } from '../../../keystore/keystore.ts'
 import { saveWallet } from '../../../keystore/wallet-store.ts'
-import { checkScreen, see } from '../../helpers/clients/browser.ts'
+import { checkLayout, checkScreen, see } from '../../helpers/clients/browser.ts'
 import { identify, keepRecoveryCode, press } from '../../helpers/clients/portal-join.ts'
 import { refusal } from './given-portal.ts'
 import { GOVERNANCE_FILE } from './governance-file.ts'
@@ -87,7 +87,7 @@ export const JOINING = {
     await spanish.getByLabel('Su fecha de nacimiento').fill(aged(2))
     await press(spanish, 'Continuar')
     await see(spanish, 'Pim Ferro aún no tiene edad')
-    await checkScreen(t, spanish, 'young-child-es')
+    await checkLayout(t, spanish, 'young-child-es')
   },
 
   async 'a patient who needs an officer sees her code, and that her choices stay'(t, { show }) {

@@ -1,5 +1,5 @@
 // What the screens say of a limited level, and of the documents that a sharing leaves out.
-import { checkScreen, goTo, see } from '../../helpers/clients/browser.ts'
+import { checkIn, checkScreen, goTo, see } from '../../helpers/clients/browser.ts'
 import { press } from '../../helpers/clients/portal-join.ts'
 import { actingFor, EVERYWHERE, newId, noticeOf, openedChart, patient } from './people.ts'
 import { recordOf, sharingOf, shownOn, staff, USUAL_CHOICES, withNotices } from './people.ts'
@@ -60,7 +60,7 @@ async function visitAsCarer(t, { show, answer, asked, callsOf }, language) {
   ]) {
     await goTo(page, path)
     for (const each of expected) await see(page, each)
-    await checkScreen(t, page, `limited-${name}-${language}`)
+    await checkIn(language)(t, page, `limited-${name}-${language}`)
     t.notMatch(await shownOn(page), /no current|could not|no pudimos/i, path)
   }
 
@@ -78,7 +78,7 @@ async function visitAsCarer(t, { show, answer, asked, callsOf }, language) {
     await press(page, /^(?:Next|Siguiente)$/)
   }
   await see(page, words.save)
-  await checkScreen(t, page, `limited-review-${language}`)
+  await checkIn(language)(t, page, `limited-review-${language}`)
   await press(page, words.confirm)
   await see(page, words.shared)
   const [, { topics }, { holder }] = await asked('saveSharing')
@@ -89,7 +89,7 @@ async function visitAsCarer(t, { show, answer, asked, callsOf }, language) {
   await press(page, words.stop)
   await press(page, words.yes)
   await Promise.all([see(page, words.stopped), see(page, words.goesOn)])
-  await checkScreen(t, page, `limited-stop-${language}`)
+  await checkIn(language)(t, page, `limited-stop-${language}`)
   t.same(callsOf('findNewLeftOut'), [], 'nothing looks for documents above his level')
 }
 

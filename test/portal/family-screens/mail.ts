@@ -1,5 +1,5 @@
 // The screens of a patient's e-mail address, and the outbox of a sample network.
-import { checkScreen, goTo, see } from '../../helpers/clients/browser.ts'
+import { checkLayout, checkScreen, goTo, see } from '../../helpers/clients/browser.ts'
 import { press } from '../../helpers/clients/portal-join.ts'
 import { askForCode, enterCode } from '../life/mail-steps.ts'
 import { refusal } from './given-portal.ts'
@@ -71,7 +71,7 @@ export const MAIL = {
     await see(spanish, 'Estos avisos están desactivados.')
     await press(spanish, 'Avisarme cuando haya algo nuevo')
     await see(spanish, 'Estos avisos están activados.')
-    await checkScreen(t, spanish, 'mail-news-es')
+    await checkLayout(t, spanish, 'mail-news-es')
   },
 
   async 'the outbox shows what it holds, and why the mail server refuses'(t, { show, answer }) {
@@ -83,7 +83,7 @@ export const MAIL = {
     const spanish = await show(undefined, '/', refused, { language: 'es' })
     await spanish.getByRole('link', { name: 'Bandeja de salida' }).click()
     await see(spanish, 'El servidor rechazó el inicio de sesión.')
-    await checkScreen(t, spanish, 'mail-outbox-failure-es')
+    await checkLayout(t, spanish, 'mail-outbox-failure-es')
     const page = await show(undefined, '/', refused)
     await page.getByRole('link', { name: 'E-mail outbox' }).click()
     await see(page, 'The server refused the sign-in.')
