@@ -4,7 +4,16 @@ import { startCustodian } from '../../cli/demo/start-custodian.ts'
 import { emergencyCardText } from '../../client/emergency/index.ts'
 import { grantConsentEverywhere, listAudit, sendAndWait } from '../../client/index.ts'
 import { revokeConsentEverywhere, toHex } from '../../client/index.ts'
-import { checkScreen, DESKTOP, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
+import {
+  checkLayout,
+  checkScreen,
+  DESKTOP,
+  goTo,
+  handOn,
+  PHONE,
+  see,
+  signInAs,
+} from '../helpers/clients/browser.ts'
 import { bySize } from '../helpers/runner/size.ts'
 import { labResult, newsCard, newsRows, whenSeen } from './news-steps.ts'
 import { button, card, heading, shown, tab } from './records-page.ts'
@@ -337,7 +346,7 @@ export async function longChartSteps(t, scene) {
 
     await goTo(page, '/records')
     await see(page, 'This chart is long')
-    await checkScreen(t, page, 'long-own')
+    await checkLayout(t, page, 'long-own')
     await tab(page, 'All records')
     const [saved] = await Promise.all([
       page.waitForEvent('download'),
@@ -348,7 +357,7 @@ export async function longChartSteps(t, scene) {
       entry.filter(({ resource }) => resource.id?.startsWith('long-')).length,
       RECORDS_A_DAY * DAYS.large + LASTING.length,
     )
-    await page.context().close()
+    await handOn(page)
   })
 
   await t.test('finding reads the whole chart, which can stop, fail and go on', LONG, async (t) => {
@@ -457,7 +466,7 @@ export async function longChartSteps(t, scene) {
     await revokeConsentEverywhere(ben.client, ben.wallet, { grantee })
     await heading(doctor, 'Your access has ended').waitFor()
     traffic.held.resolve()
-    await checkScreen(t, doctor, 'long-ended')
+    await checkLayout(t, doctor, 'long-ended')
     t.notMatch(await shown(doctor), /Latex|Sodium/)
     await share()
   })

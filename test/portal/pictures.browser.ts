@@ -2,7 +2,7 @@
 // pictures from these screens, so each step asserts what the picture's alt text says.
 import t from 'tap'
 import {
-  checkScreen,
+  checkLayout,
   DESKTOP,
   goTo,
   handOn,
@@ -16,10 +16,13 @@ import { button, heading, shown, tab } from './records-page.ts'
 
 t.setTimeout(0)
 
-/** Moves the mouse away first, because it changes the colour of the row under it. */
+/**
+ * Moves the mouse away first, because it changes the colour of the row under it. Axe sees these
+ * screens in patient.browser.ts, records.browser.ts and staff.browser.ts.
+ */
 async function takePicture(t, page, name) {
   await page.mouse.move(0, 0)
-  await checkScreen(t, page, name)
+  await checkLayout(t, page, name)
 }
 
 t.test('the screens that the manual shows', { timeout: 800_000 }, async (t) => {

@@ -332,7 +332,7 @@ export async function resumeSteps(t, net, openDevice) {
       await tab.getByRole('link', { name: 'Add a note' }).click()
       await field(tab, 'Title').fill('Not kept')
       await see(tab, 'This browser cannot keep the draft.')
-      await checkScreen(t, tab, 'draft-not-kept')
+      if (storage === 'IndexedDB') await checkScreen(t, tab, 'draft-not-kept')
       t.strictSame(await entriesOf(tab), [])
       await press(tab, 'Sign out')
       await press(tab, 'Yes, sign out')

@@ -3,7 +3,14 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createInvitation } from '../../../main/sdk/portal.ts'
 import { CATALOGUE, TRANSLATIONS } from '../../../scripts/portal-language.js'
-import { checkScreen, goTo, PHONE, see, signInAs } from '../../helpers/clients/browser.ts'
+import {
+  checkLayout,
+  checkScreen,
+  goTo,
+  PHONE,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
 import { addPasskeyDevice, press } from '../../helpers/clients/portal-join.ts'
 import { scriptsOf } from '../loaded-scripts.ts'
 
@@ -64,7 +71,7 @@ export async function spanishSteps(t, network, openDevice) {
     await press(phone, 'Siguiente')
   }
   await see(phone, /Es para su atención médica, hasta el \d+ [a-z]+\.? \d{4}/)
-  await checkScreen(t, phone, 'es-review')
+  await checkLayout(t, phone, 'es-review')
   await press(phone, 'Confirmar y compartir')
   await see(phone, 'Sus registros están compartidos')
   await press(phone, 'Bloquear')

@@ -2,7 +2,7 @@
 import { listConsents } from '../../../client/actions/index.ts'
 import { callPortal } from '../../../client/portal/index.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, PHONE, see } from '../../helpers/clients/browser.ts'
+import { checkLayout, checkScreen, goTo, PHONE, see } from '../../helpers/clients/browser.ts'
 import { pid, resultOf, newNumber, sendAll } from '../../helpers/clients/feed.ts'
 import { press } from '../../helpers/clients/portal-join.ts'
 import { freePorts } from '../../../cli/devnet/free-ports.ts'
@@ -82,7 +82,7 @@ export async function joinBeforeLeaving(scene) {
     const spanish = await openDevice(portalOf(LEAVER).portal, PHONE, { locale: 'es' })
     await see(spanish, 'Lakeside Clinic dejó esta red')
     await spanish.getByRole('link', { name: 'Ir a City Hospital' }).waitFor()
-    await checkScreen(t, spanish, 'left-spanish')
+    await checkLayout(t, spanish, 'left-spanish')
     await spanish.context().close()
   }
 

@@ -2,6 +2,7 @@
 import { decertifyAttribute } from '../../../client/actions/identity.ts'
 import * as drugs from '../../../main/sdk/portal.ts'
 import {
+  checkLayout,
   checkScreen,
   DESKTOP,
   handOn,
@@ -237,6 +238,6 @@ export async function pharmacySteps(t, network, openDevice) {
   await isReady(phone)
   await scan(phone, printed('R2'), 'Alto: este envase fue retirado del mercado')
   await phone.waitForFunction(isStopInView)
-  await checkScreen(t, phone, 'pharmacy-spanish')
+  await checkLayout(t, phone, 'pharmacy-spanish')
   await phone.context().close()
 }

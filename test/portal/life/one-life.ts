@@ -3,7 +3,14 @@
 import { readFileSync } from 'node:fs'
 import { lookUpPatients } from '../../../main/sdk/portal.ts'
 import { DAY_MS } from '../../../primitives/time.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../../helpers/clients/browser.ts'
+import {
+  checkLayout,
+  checkScreen,
+  DESKTOP,
+  goTo,
+  see,
+  signInAs,
+} from '../../helpers/clients/browser.ts'
 import { addPasskeyDevice, joinWithPasskey, press } from '../../helpers/clients/portal-join.ts'
 import * as appointing from './appoint-steps.ts'
 import { openAtDesk, openTrail } from './desk-steps.ts'
@@ -68,7 +75,7 @@ async function childhood(t, { office, officer, mother, doctor }) {
   await see(doctor, DIAGNOSIS)
   await goTo(mother, '/home')
   await see(mother, /Dr Rao .*read .* for treatment/)
-  await checkScreen(t, mother, 'life-mother')
+  await checkLayout(t, mother, 'life-mother')
 }
 
 async function takingOver(t, { office, officer, mother, doctor, phone, friend, smtp }) {
@@ -123,7 +130,7 @@ async function pregnancy(t, { net, office, midwife, phone }) {
   await goTo(phone, '/home')
   await see(phone, /Mae Corrin .*read .* for treatment/)
   await see(cardTitled(phone, 'Your next appointment'), 'Ultrasound')
-  await checkScreen(t, phone, 'life-own-home')
+  await checkLayout(t, phone, 'life-own-home')
 
   await setScan('cancelled')
   await see(phone, 'so this page is out of date')
@@ -152,7 +159,7 @@ async function lostPhone(t, { office, phone, newPhone, friend, doctor, smtp, kep
   await goTo(newPhone, '/home')
   await see(newPhone, DIAGNOSIS)
   await see(newPhone, /Mae Corrin .*read .* for treatment/)
-  await checkScreen(t, newPhone, 'life-recovered')
+  await checkLayout(t, newPhone, 'life-recovered')
   await goTo(newPhone, '/sharing')
   await see(newPhone, /Dr Rao .* cannot /)
   await goTo(newPhone, '/emergency/contacts')
@@ -185,7 +192,7 @@ async function oldAge(t, { office, officer, carer, newPhone, midwife, smtp }) {
   t.match(await shownOn(midwife), DIAGNOSIS, 'her consent has outlived the lost phone')
   await stopSharingWith(carer, MIDWIFE)
   await see(midwife, 'Your access has ended')
-  await checkScreen(t, carer, 'life-carer')
+  await checkLayout(t, carer, 'life-carer')
   await Promise.all([carer, midwife, office].map((page) => page.close()))
 }
 
@@ -219,7 +226,7 @@ async function lookingBack(t, { officer, newPhone, smtp }) {
     readFileSync(await (await saving).path(), 'utf8'),
     /You took over.*,"Kim Adler, Jo Weber",,City Hospital,/,
   )
-  await checkScreen(t, newPhone, 'life-activity')
+  await checkLayout(t, newPhone, 'life-activity')
   const received = smtp.messages.filter(({ to }) => String(to).endsWith('@life.example'))
   t.ok(received.length > 0)
   t.notMatch(JSON.stringify(received), /jaundice|Rao|Corrin|kesson|Demir/, 'mail names nobody')
