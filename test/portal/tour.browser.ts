@@ -6,6 +6,7 @@ import { promisify } from 'node:util'
 import t from 'tap'
 import { listPatientConsents } from '../../client/index.ts'
 import {
+  checkLayout,
   checkScreen,
   DESKTOP,
   goTo,
@@ -50,14 +51,6 @@ async function openAnasChart(page) {
   await page.getByRole('button', { name: 'Open', exact: true }).click()
 }
 
-await t.test('whoever only picks a person loads no tour', LONG, async (t) => {
-  const page = await openDevice(portal, PHONE, {})
-  await signInAs(page, 'Ben Okafor', '/sharing')
-  await see(page, 'You are not sharing with anyone')
-  t.notMatch(page.sent.join(), TOUR_SCRIPT)
-  await page.context().close()
-})
-
 await t.test('the first go, on a phone', LONG, async (t) => {
   const page = await openDevice(portal, PHONE, {})
   const check = (name, ids) => checkScreen(t, page, `tour-${name}`, ids)
@@ -86,11 +79,11 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   await press(page, 'Confirm and share')
   await says(page, 'Ana’s consent is in the ledger')
   await arrive(page, 'Your records are shared')
-  await check('1-shared')
+  await checkLayout(t, page, 'tour-1-shared')
 
   await press(page, 'Continue as Dr Rao')
   await says(page, 'You are Dr Rao')
-  await check('2-read')
+  await checkLayout(t, page, 'tour-2-read')
   // The tour goes on after a lock.
   await page.getByRole('button', { name: 'Lock' }).click()
   await press(page, 'Continue as Dr Rao')
@@ -103,10 +96,10 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   await press(page, 'Continue as Ana')
   await says(page, 'Open the newest one by Dr Rao')
   await see(page, /Dr Rao.* read \d+ records/)
-  await check('3-activity')
+  await checkLayout(t, page, 'tour-3-activity')
   await follow(page, /Dr Rao.* read \d+ records/)
   await says(page, 'Now choose “Open block”')
-  await check('4-entry')
+  await checkLayout(t, page, 'tour-4-entry')
   await press(page, /^Open block \d+/)
   await says(page, 'This block of the ledger holds the read')
   await see(page, /^\d requests? to read records$/)
@@ -123,6 +116,7 @@ await t.test('the first go, on a phone', LONG, async (t) => {
     const visitor = await openDevice(`${portal}/#/network`, DESKTOP, {})
     const administrator = await openDevice(portal, DESKTOP, {})
     await signInAs(administrator, 'Kim Adler')
+    t.notMatch(administrator.sent.join(), TOUR_SCRIPT, 'whoever only picks a person loads no tour')
     await goTo(administrator, '/network')
     consentHeight = changedAt
     for (const each of [page, visitor, administrator]) {
@@ -146,7 +140,7 @@ await t.test('the first go, on a phone', LONG, async (t) => {
   await net.network.nodes[3].child.exited
   await says(page, 'is down, and the other nodes go on')
   await see(page, '3 of 4 nodes are working.')
-  await check('5-network')
+  await checkLayout(t, page, 'tour-5-network')
   await press(page, 'Read the chart again')
   await openAnasChart(page)
   await says(page, 'The chart opened with a node down')
@@ -169,7 +163,7 @@ await t.test('the first go, on a phone', LONG, async (t) => {
 
 await t.test('a second go, on a desktop and in Spanish', LONG, async (t) => {
   const page = await openDevice(portal, DESKTOP, { locale: 'es' })
-  const check = (name, ids) => checkScreen(t, page, `tour-es-${name}`, ids)
+  const check = (name, ids) => checkLayout(t, page, `tour-es-${name}`, ids)
   async function begin() {
     await press(page, 'Hacer el recorrido')
     await press(page, 'Empezar como Ana')
