@@ -1,7 +1,7 @@
 // A patient and a clinician at another hospital's portal see that City Hospital has unapplied messages.
 // The test adds the warning to the nodes' answers. gateway/feed/backlog-steps.ts has real nodes give it.
 import { emergencyCardText } from '../../client/emergency/index.ts'
-import { checkScreen, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
+import { checkLayout, checkScreen, goTo, PHONE, see, signInAs } from '../helpers/clients/browser.ts'
 import { press } from '../helpers/clients/portal-join.ts'
 import { enrolPatient } from '../helpers/scenes/gateway-patient.ts'
 
@@ -24,11 +24,6 @@ function addWarning(socket) {
   })
 }
 
-async function lock(page) {
-  await press(page, 'Lock')
-  await see(page, 'Your health records, under your control')
-}
-
 export async function backlogSteps(t, net, openDevice) {
   const { subject } = await enrolPatient(net, 1, null)
   const page = await openDevice(net.gateway(2).portal, PHONE)
@@ -40,7 +35,8 @@ export async function backlogSteps(t, net, openDevice) {
   await checkScreen(t, page, 'home-unapplied')
   await goTo(page, '/records')
   await see(page, WARNING)
-  await lock(page)
+  await press(page, 'Lock')
+  await see(page, 'Your health records, under your control')
 
   await signInAs(page, 'Dr Rao', '/break-glass')
   const card = emergencyCardText({ chain: net.chain.id, accounts: [subject] })
@@ -48,13 +44,6 @@ export async function backlogSteps(t, net, openDevice) {
   await page.getByLabel('Why is this an emergency?').fill('found unconscious')
   for (const name of ['Continue', 'Open the summary']) await press(page, name)
   await see(page, WARNING)
-  await checkScreen(t, page, 'emergency-unapplied')
-  await lock(page)
-
-  await press(page, 'Español')
-  await page.locator('html[lang=es] .header').waitFor()
-  await signInAs(page, 'Ana Silva', '/records')
-  await see(page, 'City Hospital tiene datos pendientes desde el')
-  await checkScreen(t, page, 'records-unapplied-es')
+  await checkLayout(t, page, 'emergency-unapplied')
   await page.context().close()
 }

@@ -52,7 +52,7 @@ async function ageQueue(net) {
 }
 
 /** Has member 1 acknowledge a message, and lose its gateway. Returns since when the message waits. */
-export async function leaveUnapplied(t, net, message) {
+async function leaveUnapplied(t, net, message) {
   const passphrase = readText(join(net.folderOf(KEEPER), 'passphrase')).trim()
   const { context, send } = await startStalledGateway(net, passphrase)
   t.teardown(() => context.stop())
