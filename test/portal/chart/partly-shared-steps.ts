@@ -7,7 +7,7 @@ import { importFhir } from '../../../institution/ingest/fhir-import.ts'
 import { createLabeller } from '../../../interop/labels/labeller.ts'
 import { createInvitation } from '../../../main/sdk/portal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo } from '../../helpers/clients/browser.ts'
+import { checkScreen, goTo, handOn } from '../../helpers/clients/browser.ts'
 import {
   addPasskeyDevice,
   identify,
@@ -41,22 +41,19 @@ export async function partlySharedSteps(t, net, openDevice) {
 
   const page = await openDevice(portal)
   const see = (words) => page.getByText(words, { exact: true }).first().waitFor()
-  async function toReview(next) {
-    await goTo(page, '/sharing/new')
-    await page.getByRole('searchbox').fill('rao')
-    await page.getByRole('button', { name: 'Dr Rao' }).click()
-    for (const step of [2, 3, 4]) {
-      await page.getByText(new RegExp(`\\b${step} (?:of|de) 5`)).waitFor()
-      await press(page, next)
-    }
-  }
   await addPasskeyDevice(page)
   await page.goto(invited.link)
   await identify(page, invitee.birthDate)
   await press(page, 'Use a passkey')
   await keepRecoveryCode(page)
 
-  await toReview('Next')
+  await goTo(page, '/sharing/new')
+  await page.getByRole('searchbox').fill('rao')
+  await page.getByRole('button', { name: 'Dr Rao' }).click()
+  for (const step of [2, 3, 4]) {
+    await page.getByText(new RegExp(`\\b${step} of 5`)).waitFor()
+    await press(page, 'Next')
+  }
   await see(
     'This leaves out 1 current medicine. This shares only some of the records of 1 current medicine.',
   )
@@ -66,13 +63,5 @@ export async function partlySharedSteps(t, net, openDevice) {
   await checkScreen(t, page, 'partly-shared')
   await page.getByLabel('Propranolol').check()
   await see('This leaves out 1 current medicine.')
-
-  await goTo(page, '/account')
-  await press(page, 'Español')
-  // A change of language loads the page again, which locks it.
-  await press(page, 'Desbloquear con llave de acceso')
-  await page.getByRole('button', { name: 'Bloquear', exact: true }).first().waitFor()
-  await toReview('Siguiente')
-  await see('Se comparte solo en parte')
-  await checkScreen(t, page, 'partly-shared-es')
+  await handOn(page)
 }

@@ -4,7 +4,7 @@ import { readAnswer } from '../../../contracts/emergency/answers.ts'
 import { remoteState } from '../../../datasets/remote-state.ts'
 import { createInvitation } from '../../../main/sdk/portal.ts'
 import { fromHex } from '../../../primitives/bytes.ts'
-import { checkScreen, goTo, PHONE } from '../../helpers/clients/browser.ts'
+import { checkScreen, goTo, handOn, PHONE } from '../../helpers/clients/browser.ts'
 import {
   addPasskeyDevice,
   identify,
@@ -35,5 +35,5 @@ export async function questionSteps(t, net, openDevice) {
   await page.getByText('Your answer is saved').waitFor()
   const answer = await remoteState(client, 'linearizable').read((rows) => readAnswer(rows, patient))
   t.has(answer, { state: 'yes', isOwn: true })
-  await page.context().close()
+  await handOn(page)
 }
