@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import { emergencyCardText, setEmergencyChoices } from '../../client/emergency/index.ts'
 import { findPatientInOutage } from '../../main/sdk/portal.ts'
 import { fromHex } from '../../primitives/bytes.ts'
-import { checkScreen, DESKTOP, goTo, see, signInAs } from '../helpers/clients/browser.ts'
+import { checkScreen, DESKTOP, goTo, handOn, see, signInAs } from '../helpers/clients/browser.ts'
 import {
   addPasskeyDevice,
   keepRecoveryCode,
@@ -119,7 +119,7 @@ export async function outageSteps(t, { net, openDevice, frozen }) {
     await signInAs(phone, 'Ana Silva')
     await see(phone, /St Brigid Hospital.* can still read the chart.+ You will see each such read/)
     await checkScreen(t, phone, 'outage-home')
-    await phone.context().close()
+    await handOn(phone)
   })
   await t.rejects(find(NORA.number), { code: 'OUTAGE_READ_REFUSED' }, 'no lookup while all is well')
 
@@ -190,7 +190,7 @@ export async function outageSteps(t, { net, openDevice, frozen }) {
       await page.getByRole('link', { name: 'Use emergency access' }).click()
       await see(page, 'Which patient')
       t.strictSame(page.faults, [])
-      await page.context().close()
+      await handOn(page)
     }
     await findsHerWay(await openWithCode(openDevice, at, code))
     await findsHerWay(await openWithFile())

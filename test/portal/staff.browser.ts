@@ -21,6 +21,7 @@ import {
   checkScreen,
   DESKTOP,
   goTo,
+  handOn,
   see,
   signInAs,
   startBrowser,
@@ -315,7 +316,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     t.match((await listEmergencies(ana.client)).emergencies.at(-1).reviews, [
       { outcome: /^justified$/ },
     ])
-    await officer.context().close()
+    await handOn(officer)
     await reviewElsewhere(t, { net, openDevice })
   })
 
@@ -348,7 +349,7 @@ await t.test('the portal for staff, and for emergencies', { timeout: 1_800_000 }
     await button(contact, 'Read their records').click()
     await contact.getByRole('heading', { name: 'Records of Ana' }).waitFor()
     await checkScreen(t, contact, 'helping-records')
-    await contact.context().close()
+    await handOn(contact)
 
     await goTo(phone, '/emergency/contacts')
     await button(phone, 'Remove Ben Okafor').click()
