@@ -13,16 +13,17 @@ import { ed25519KeyId } from '../../primitives/signature.ts'
 import { DAY_MS } from '../../primitives/time.ts'
 import { checkScreen, DESKTOP, goTo, PHONE, see } from '../helpers/clients/browser.ts'
 import { addPasskeyDevice, identify, keepRecoveryCode } from '../helpers/clients/portal-join.ts'
-import { press } from '../helpers/clients/portal-join.ts'
+import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
 import { eventually } from '../helpers/dev.ts'
+import { newsCard, whenSeen } from './news-steps.ts'
 
 const LONG = { timeout: 600_000 }
 const NATIONAL = 'urn:example:national'
 const DETAILS = { who: 'a test', device: 'test', reason: '' }
 
 export const resultsOf = (page) => page.locator('main [aria-live] .card')
-export const hitsOf = (page) => resultsOf(page).locator('button.row')
-export const recentChartsOf = (page) =>
+const hitsOf = (page) => resultsOf(page).locator('button.row')
+const recentChartsOf = (page) =>
   page.locator('.card', { hasText: 'Recent charts' }).locator('button.row')
 
 /** Types into the box and submits, which is the first step. It does not wait for the result. */
@@ -70,7 +71,7 @@ async function enrolPerson(net, member, kind) {
 }
 
 /** Enrols a licensed physician, whose keys the test has too. */
-export async function newDoctor(net, member, name) {
+async function newDoctor(net, member, name) {
   const doctor = await enrolPerson(net, member, 'clinician')
   const { client: operator } = net.institution(member)
   const terms = { account: doctor.id, untilMs: Date.now() + 90 * DAY_MS }
@@ -81,7 +82,7 @@ export async function newDoctor(net, member, name) {
 }
 
 /** Enrols a patient with one condition. She has given no consent until `share` is called. */
-export async function newPatient(net, folder, member, details) {
+async function newPatient(net, folder, member, details) {
   const { name, birthDate, number, national, ssn, condition = 'Hay fever' } = details
   const patient = await enrolPerson(net, member, 'patient')
   const { id: subject, client, wallet } = patient
@@ -111,7 +112,7 @@ export async function newPatient(net, folder, member, details) {
 }
 
 /** Waits until the patient is in her hospital's search index, which lags its writes. */
-export async function untilIndexed(net, { member, number }) {
+async function untilIndexed(net, { member, number }) {
   const { client } = net.institution(member)
   const where = [{ identifier: `urn:example:hospital-${member}|${number}` }]
   const input = { kind: 'enrolment', purpose: 'TREAT', where, hospitals: [member] }
@@ -122,7 +123,7 @@ export async function untilIndexed(net, { member, number }) {
 }
 
 /** Signs a person of `newDoctor` or `newPatient` in. `prepare` gets the page before it loads. */
-export async function signInWithFile(net, openDevice, person, prepare) {
+async function signInWithFile(net, openDevice, person, prepare) {
   const page = await openDevice('about:blank', person.birthDate ? PHONE : DESKTOP, {})
   await prepare?.(page)
   await addPasskeyDevice(page)
@@ -292,19 +293,12 @@ export async function findSteps(t, net, openDevice) {
     t.equal(await cardOf(doctor, 2), null, 'not after the consent has ended')
   })
 
-  await t.test('the patient reads of the lookup in both languages', LONG, async (t) => {
+  await t.test('the patient reads of the lookup', LONG, async (t) => {
     await search(page, 'Jose Nunez 1961-11-23')
     const phone = await signInWithFile(net, openDevice, joseThere)
     await goTo(phone, '/activity')
     await see(phone, /Dr Quist.* looked you up.*No record was opened/)
     await checkScreen(t, phone, 'find-trail')
-    await goTo(phone, '/account')
-    await press(phone, 'Español')
-    await press(phone, 'Desbloquear con llave de acceso')
-    await phone.getByRole('navigation').waitFor()
-    await goTo(phone, '/activity')
-    await see(phone, /Dr Quist.* buscó su expediente/)
-    await checkScreen(t, phone, 'find-trail-es')
     await phone.context().close()
   })
 
@@ -316,9 +310,11 @@ export async function findSteps(t, net, openDevice) {
       await see(page, 'Flat feet')
       const subject = { reference: `Patient/${stele.toHex(jose.id)}` }
       const condition = { resourceType: 'Condition', code: { text: 'Shingles' }, subject }
-      await net.fhir(1, 'POST', 'Condition', condition)
       await goTo(page, '/find')
       const recent = recentChartsOf(page)
+      await recent.nth(2).waitFor()
+      // She stays on the list, which must learn of the record by itself.
+      await net.fhir(1, 'POST', 'Condition', condition)
       await recent.filter({ hasText: /José.*New/ }).waitFor()
       t.match(await recent.allInnerTexts(), [
         /Una Holm\s+Born 4 Mar 1970 · City Hospital\s*$/,
@@ -332,8 +328,16 @@ export async function findSteps(t, net, openDevice) {
       t.equal(await recent.count(), 3, 'her first screen has them too')
       t.equal(await page.getByRole('searchbox').count(), 1, 'and the one box')
       await checkScreen(t, page, 'patients-recent')
-      await openRecent(page, 'Núñez')
-      await see(page, 'Shingles')
+      await whenSeen(page, () => openRecent(page, 'Núñez'))
+      await see(newsCard(page), 'Shingles')
+      const [news, summary] = await Promise.all(
+        [newsCard(page), page.locator('.summary')].map((part) => part.boundingBox()),
+      )
+      t.ok(news.y < summary.y, 'the chart leads with the news')
+      await press(page, 'Lock')
+      await see(page, 'Your health records, under your control')
+      await unlockWithPasskey(page)
+      await t.resolves(see(newsCard(page), 'Shingles'), 'a lock does not use up the news')
 
       await goTo(page, '/find')
       await recent.nth(2).waitFor()

@@ -40,7 +40,6 @@ import { press, unlockWithPasskey } from '../helpers/clients/portal-join.ts'
 import { startSampleNetwork } from '../helpers/networks/sample-network.ts'
 import { shutOutSteps } from './chart/shut-out-steps.ts'
 import { findSteps } from './find-steps.ts'
-import { morningSteps } from './morning-steps.ts'
 import { resumeSteps } from './resume-steps.ts'
 
 t.setTimeout(0)
@@ -388,8 +387,6 @@ t.test('a doctor finds her patients through one box', LONG, (t) => findSteps(t, 
 t.test('a doctor follows links, and goes on after a lock', LONG, (t) =>
   resumeSteps(t, net, openDevice),
 )
-
-t.test("a doctor's morning with three patients", LONG, (t) => morningSteps(t, net, openDevice))
 
 t.test("a thief's wallet copy ends with his key, and the patient reviews", LONG, async (t) => {
   const [ana, rao] = await Promise.all(['ana', 'rao'].map(net.person))

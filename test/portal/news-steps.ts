@@ -18,7 +18,7 @@ const CONFIDENTIALITY = 'http://terminology.hl7.org/CodeSystem/v3-Confidentialit
 const NUMBER_OID = '2.999.41'
 export const NUMBER_SYSTEM = `urn:oid:${NUMBER_OID}`
 const NORA = { given: 'Nora', family: 'Quist', birthDate: '1961-02-03', number: 'N-4001' }
-export const NEWS_MARK = 'New records'
+const NEWS_MARK = 'New records'
 
 /** A result of `hoursAgo`. `flag` is the laboratory's interpretation, such as `H` or `HH`. */
 export const labResult = ({ name, value, unit = 'mmol/L', flag, hoursAgo = 1 }) => ({
@@ -30,7 +30,7 @@ export const labResult = ({ name, value, unit = 'mmol/L', flag, hoursAgo = 1 }) 
   ...(flag && { interpretation: [{ coding: [{ system: INTERPRETATION, code: flag }] }] }),
 })
 
-export const letter = (description) => ({
+const letter = (description) => ({
   resourceType: 'DocumentReference',
   status: 'current',
   description,
