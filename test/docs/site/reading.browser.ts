@@ -13,14 +13,14 @@ const site = await serveManual({ port: 0, signal: stopping.signal })
 /** Opens a page, and notes each request that fails or leaves its origin in `page.faults`. */
 async function openWatched(t, url, viewport) {
   const { origin } = new URL(url)
-  const page = await (await startBrowser(t))(url, viewport, {})
+  const page = await (await startBrowser(t))('about:blank', viewport, {})
   page.context().on('request', (request) => {
     if (new URL(request.url()).origin !== origin) page.faults.push(request.url())
   })
   page.context().on('response', (response) => {
     if (response.status() >= 400) page.faults.push(response.url())
   })
-  await page.reload()
+  await page.goto(url)
   return page
 }
 
