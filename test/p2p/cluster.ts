@@ -68,7 +68,9 @@ export async function recordOf(node: number, addresses: readonly string[], seed 
 export async function startCluster(count: number, settings: Partial<NodeSettings> = {}): Promise<TestNode[]> {
   const ids = Array.from({ length: count }, (_, i) => i + 1)
   const unaddressed = await Promise.all(ids.map((node) => recordOf(node, [])))
-  const nodes = await Promise.all(ids.map((node) => createNode({ ...settings, node, members: unaddressed })))
+  // Only the lower id dials. If both did, one connection could replace the other and lose a test's first messages.
+  const p2p = { higherIdDelayMs: 3_600_000, ...settings.p2p }
+  const nodes = await Promise.all(ids.map((node) => createNode({ ...settings, p2p, node, members: unaddressed })))
   await Promise.all(nodes.map(({ network }) => network.start()))
   const members = await membersOf(nodes)
   for (const { network } of nodes) network.roster.update(members)

@@ -83,7 +83,7 @@ t.test('a node that restarts on its port is connected to again, and the loss was
 })
 
 t.test('a node that appears, moves or disappears on the ledger is dialled, dialled anew, or hung up on', async (t) => {
-  const nodes = await startCluster(2)
+  const nodes = await startCluster(2, { p2p: { higherIdDelayMs: 100 } })
   t.teardown(() => stopAll(nodes))
   const [one, two] = nodes
   await allReachable(nodes)
@@ -114,7 +114,7 @@ t.test('a node whose first address says nothing is reached at its second', async
 
 t.test('a banned peer is kept out until its ban ends', async (t) => {
   // Several times what a dialler waits between two attempts.
-  const nodes = await startCluster(2, { p2p: { banMs: 600 } })
+  const nodes = await startCluster(2, { p2p: { banMs: 600, higherIdDelayMs: 100 } })
   t.teardown(() => stopAll(nodes))
   const [one] = nodes
   await allReachable(nodes)
@@ -169,7 +169,7 @@ t.test('who says nothing gives way to newer connections, the oldest first, so th
 
 t.test('members behind one address find each other at once', async (t) => {
   const startMs = performance.now()
-  const nodes = await startCluster(8)
+  const nodes = await startCluster(8, { p2p: { higherIdDelayMs: 100 } })
   t.teardown(() => stopAll(nodes))
   await allReachable(nodes)
   t.equal(nodes[7]!.network.peers.connectedNodes().length, 7, `after ${Math.round(performance.now() - startMs)} ms`)
